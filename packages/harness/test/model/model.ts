@@ -6,8 +6,8 @@
 import { ANY, eachKey, either, emit, numberOf, refuse, step, wait } from './execution.ts'
 import { LARGE, LOCK, PREFIXED_KEYS, KEYS, RATE_LIMIT } from './program.ts'
 import type { Call, Change, Options, Span, TransactionCall, UserFunction, Value } from './program.ts'
-import { dryRun, historyOf, loadsOf, noteLoads, now, stored, tagsAt, write } from './state.ts'
-import type { Entry, Tag } from './state.ts'
+import { dryRun, historyOf, isTagged, loadsOf, noteLoads, now, stored, tagsAt, write } from './state.ts'
+import { type Effect, type Entry, type Found, type Tag, unchecked } from './state.ts'
 import type { Surroundings } from './surroundings.ts'
 
 const READS = new Set(['get', 'getEntry', 'has', 'getMany'])
@@ -26,9 +26,6 @@ export function comesAfter(later: Call, earlier: Call, key: string, hasEarlierWa
   if (changes.some((one) => one.key === key && one.op === 'check')) return WRITES.has(later.method)
   return WRITES.has(earlier.method)
 }
-
-type Found = Entry & { readonly isStale?: boolean }
-type Effect = Omit<Change, 'key'> & Pick<Entry, 'tagging'>
 
 export class ClientModel {
   readonly #call: Call & Span
@@ -210,7 +207,7 @@ export class ClientModel {
 
   /** Counting deletes a missing entry that is tagged or large in a step of its own, which only a Redis client can notice. */
   #count(key: string, count: () => unknown): unknown {
-    const mayGo = (): boolean => this.#isTagged(key) || stored(key)?.value === LARGE
+    const mayGo = (): boolean => isTagged(key) || stored(key)?.value === LARGE
     if (either()) step([], () => (mayGo() && !this.#existing(key) ? write(key, undefined) : wait()))
     return step([key], count)
   }
@@ -249,14 +246,9 @@ export class ClientModel {
 
   // Calls with a function. Other calls go on while the function runs.
 
-  #isTagged(key: string): boolean {
-    const entry = stored(key)
-    return entry?.tagging !== undefined && now() < entry.deadline
-  }
-
   /** `update` and transactions refuse an entry with tags, invalidated or not. */
   #untagged(key: string): Entry | undefined {
-    return this.#isTagged(key) ? refuse('ARGUMENT_INVALID') : this.#existing(key)
+    return isTagged(key) ? refuse('ARGUMENT_INVALID') : this.#existing(key)
   }
 
   update(key: string): unknown {
@@ -281,16 +273,14 @@ export class ClientModel {
 
   /** Carries out one call of a transaction's function, and returns what it has read. A write past `tx` of a key that was read is refused. */
   #inTransaction({ op, key, ...rest }: TransactionCall): unknown[] {
-    this.#refuseInTaggedKeyspace()
     if (op === 'plainSet') return refuse('ARGUMENT_INVALID')
     if (op === 'set' || op === 'del' || op === 'touch') {
       const effect = op === 'set' ? ({ op: 'replace', ttl: this.#options.ttl } as const) : { op }
-      // A transaction checks no tags, so it takes the deadline even of an invalidated entry.
-      this.#apply(key, this.#isTagged(key) ? stored(key) : this.#existing(key), { ...effect, ...rest })
+      this.#apply(key, unchecked(key) ?? this.#existing(key), { ...effect, ...rest })
       return []
     }
-    if (op === 'incr') return [this.#isTagged(key) ? refuse('NOT_A_NUMBER') : this.#add(key, 1, rest.ttl)]
-    const value = this.#untagged(key)?.value
+    if (op === 'incr') return [unchecked(key) ? refuse('NOT_A_NUMBER') : this.#add(key, 1, rest.ttl)]
+    const value = unchecked(key)?.value === LARGE ? LARGE : this.#untagged(key)?.value
     return value === LARGE ? refuse('VALUE_TOO_LARGE') : [value]
   }
 
@@ -301,6 +291,7 @@ export class ClientModel {
     const run = (): unknown[] => calls.flatMap((one) => this.#inTransaction(one))
     for (;;) {
       emit('entered')
+      if (calls.length > 0) this.#refuseInTaggedKeyspace()
       const seen = either() ? undefined : step(readKeys, () => dryRun(run))
       emit('left', seen?.result ?? 'CONFLICT')
       if (seen === undefined) continue
@@ -323,6 +314,9 @@ export class ClientModel {
     if (hit) return hit.isStale ? this.#serveAndReload(key, hit) : hit.value
     // A call may share a load of its client, but only one that started after the call.
     const shared = this.#around.laterLoaders().find(either)
+    // An aborted call whose own loader still runs takes that value too.
+    if (shared && this.#around.mayBeAborted && either())
+      return [emit('entered'), emit('resolved', shared.returns), emit('left')]
     const newer = shared ? undefined : this.#load(key)
     const { returns, throws } = shared ?? this.#fn
     if (!throws) return newer ?? returns
@@ -370,7 +364,7 @@ export class ClientModel {
   /** One loader of a key runs at a time. Once a load has stored nothing, others may run beside it, and need not store their values. */
   #beginLoad(key: string): true {
     const { running, hadFutile } = loadsOf(key)
-    if (running.length > 0 && !hadFutile) wait()
+    if (running.length > 0 && !hadFutile && !this.#around.hasOtherStaleWindow()) wait()
     if (!hadFutile || either()) noteLoads(key, { running: [...running, this.#call.from], wasBusy: true })
     return true
   }
@@ -396,6 +390,10 @@ export class ClientModel {
     const mayWrite = running.includes(this.#call.from) && !throws && !(this.#around.mayBeAborted && either())
     noteLoads(key, { running: running.filter((load) => load !== this.#call.from) })
     const tagging = tags[0] && { ...tags[0], scope: this.#options.tagScope, tags, allowsStale: windowMs > 0 }
+    // A value may go unstored if the stale one that it was to replace has ended during the load.
+    const old = stored(key)
+    if (old?.windowMs && now() >= old.deadline + old.windowMs && either())
+      return noteLoads(key, { hadFutile: true })
     if (mayWrite && value !== undefined && ttl > 0 && (value !== LARGE || this.#options.allowLarge))
       return write(key, { value, deadline: now() + ttl, windowMs, tagging })
     if (mayWrite) write(key, undefined)
@@ -449,7 +447,7 @@ export class ClientModel {
     if (isEnded()) emit(kind ? 'resolved' : 'rejected', kind ? undefined : 'LOCK_LOST')
     const wasHeld = isReleased || release()
     if (kind) return undefined
-    return wasHeld || either() ? this.#fn.returns : refuse('LOCK_LOST')
+    return (wasHeld && !isEnded()) || either() ? this.#fn.returns : refuse('LOCK_LOST')
   }
 
   lead = (key: string): unknown => this.lock(key, 'lead')

@@ -1,6 +1,6 @@
 // What a Redis command does to the entries of model.ts. It knows no tags: it cannot read a tagged value, which exists until it expires.
 import { ANY, eachKey, either, refuse, step } from './execution.ts'
-import { type Call, KEYS, LOCK, type Value } from './program.ts'
+import { type Call, KEYS, LARGE, LOCK, type Value } from './program.ts'
 import { noteLoads, now, stored, write } from './state.ts'
 
 export function redisModel(call: Call): unknown {
@@ -46,6 +46,8 @@ function carryOut({ method, keys: [key = ''], operand, options }: Call): unknown
     case 'PEXPIRE':
       // The command changes the fill lease of a running load, which then stores nothing.
       if (!stored(key) && either()) write(key, undefined)
+      // The cluster port does not look into a large value, so it counts a stale one, which stays missing.
+      if (!entry && stored(key)?.value === LARGE && isListed(key) && either()) return 1
       if (entry) write(key, { ...entry, deadline: now() + (operand as number), windowMs: 0 })
       return Number(entry !== undefined)
 

@@ -146,7 +146,7 @@ const mayHold = (one: RecordedCall, read: RecordedCall): boolean =>
   one.from < read.from &&
   // A reload in the background writes after its call has resolved.
   (one.to > read.from || one.method === 'getOrSet') &&
-  one.keys.some((key) => read.keys.includes(key))
+  (one.method === 'clear' || one.keys.some((key) => read.keys.includes(key)))
 
 function codeOf(call: RecordedCall, around: Surroundings): () => unknown {
   if (call.client === 'redis') return () => redisModel(call)

@@ -1,6 +1,6 @@
 // The state of the cache in the model (model.ts). The functions act on the store of the call whose step is running.
 import { type ANY, currentStep } from './execution.ts'
-import { type Span, storedKey, type Value, type Version } from './program.ts'
+import { type Change, LARGE, type Span, storedKey, type Value, type Version } from './program.ts'
 
 export interface State {
   now: number
@@ -39,6 +39,11 @@ export interface Entry {
   readonly holder?: number
 }
 
+/** An entry as a call finds it. */
+export type Found = Entry & { readonly isStale?: boolean }
+/** What a write does to its key. */
+export type Effect = Omit<Change, 'key'> & Pick<Entry, 'tagging'>
+
 /** The span holds the moment from which invalidations count. */
 interface Tagging extends Span {
   readonly scope: string | undefined
@@ -70,6 +75,21 @@ export const historyOf = (key: string): KeyState['history'] => stateOf(key)[1].h
 export const loadsOf = (key: string): Loads => stateOf(key)[1].loads
 /** Returns the latest entry, even if it has expired or was invalidated. */
 export const stored = (key: string): Entry | undefined => historyOf(key).at(-1)
+
+/** Whether the key has an entry with tags, invalidated or not. */
+export const isTagged = (key: string): boolean =>
+  stored(key)?.tagging !== undefined && now() < (stored(key)?.deadline ?? 0)
+
+/** A transaction checks no tags and does not look into a large value, so it finds such an entry even if reads miss it. */
+export function unchecked(key: string): Entry | undefined {
+  const entry = stored(key)
+  const isLarge = entry?.value === LARGE && now() < entry.deadline + (entry.windowMs ?? 0)
+  return isLarge
+    ? { ...entry, deadline: entry.deadline + (entry.windowMs ?? 0) }
+    : isTagged(key)
+      ? entry
+      : undefined
+}
 
 /** Writes or deletes the entry, and returns its version. The running loads of the key then store nothing. */
 export function write(key: string, entry: Omit<Entry, 'version'> | undefined): Version {

@@ -70,6 +70,25 @@ export class Surroundings {
     return this.#calls.findLast(({ events, to }) => to < this.#call.from && events[0]?.value === text) as Span
   }
 
+  /** Whether the key is loaded with a stale window, and also with other options. Such calls may not find each other's lease. */
+  hasOtherStaleWindow(): boolean {
+    const kindOf = ({ options, keyspace }: RecordedCall): string =>
+      String([
+        options.staleWhileRevalidate,
+        options.staleIfError,
+        options.tags,
+        keyspace?.tags,
+        keyspace?.tagScope,
+      ])
+    const loads = this.#calls.filter(
+      ({ method, keys }) => method === 'getOrSet' && keys[0] === this.#call.keys[0],
+    )
+    const hasWindow = loads.some(
+      ({ options }) => (options.staleWhileRevalidate ?? options.staleIfError) !== undefined,
+    )
+    return hasWindow && loads.some((other) => kindOf(other) !== kindOf(this.#call))
+  }
+
   /** Returns the loaders that other calls of the client have started for the key during this call. */
   laterLoaders(): UserFunction[] {
     const call = this.#call

@@ -25,6 +25,8 @@ function isListed(key: string): boolean {
 function carryOut({ method, keys: [key = ''], operand, options }: Call): unknown {
   const entry = now() < (stored(key)?.deadline ?? 0) ? stored(key) : undefined
   if (entry?.tagging && (method === 'GET' || method === 'INCR')) return refuse(ANY)
+  // The cluster port does not look into a large value, so it may count a stale one.
+  const mayCount = (): boolean => !entry && stored(key)?.value === LARGE && isListed(key) && either()
   switch (method) {
     case 'GET':
       return entry?.value
@@ -34,9 +36,11 @@ function carryOut({ method, keys: [key = ''], operand, options }: Call): unknown
       if (entry ? options.ifAbsent : options.ifPresent) return undefined
       write(key, { value: operand as Value, deadline: now() + (options.ttl ?? Infinity), evict: ANY })
       return 'OK'
-    case 'DEL':
+    case 'DEL': {
+      const counts = entry !== undefined || mayCount()
       write(key, undefined)
-      return Number(entry !== undefined)
+      return Number(counts)
+    }
     case 'INCR': {
       const { value = 0, deadline = Infinity } = entry ?? {}
       if (typeof value !== 'number') return refuse('ERR')
@@ -46,8 +50,7 @@ function carryOut({ method, keys: [key = ''], operand, options }: Call): unknown
     case 'PEXPIRE':
       // The command changes the fill lease of a running load, which then stores nothing.
       if (!stored(key) && either()) write(key, undefined)
-      // The cluster port does not look into a large value, so it counts a stale one, which stays missing.
-      if (!entry && stored(key)?.value === LARGE && isListed(key) && either()) return 1
+      if (mayCount()) return 1
       if (entry) write(key, { ...entry, deadline: now() + (operand as number), windowMs: 0 })
       return Number(entry !== undefined)
 

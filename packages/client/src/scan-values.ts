@@ -1,5 +1,11 @@
 // Implements `scan`: hides the entries that a read would miss, fetches large values, and decodes (docs/guide/consistency.md, "Scans").
-import { READ_AHEAD, type ReadAheadOption } from '@quorate/protocol'
+import {
+  ALL_STORES,
+  type AllStoresOption,
+  namesWholeCache,
+  READ_AHEAD,
+  type ReadAheadOption,
+} from '@quorate/protocol'
 import type { Duration } from './api/duration.ts'
 import { keyText, prefixBytes } from './api/key.ts'
 import { namedError } from './api/named-error.ts'
@@ -10,6 +16,7 @@ import type { QuorateCacheOptions } from './cache-options.ts'
 import { isUncacheable } from './calls/failures.ts'
 import { outerDependencies } from './fill/recursion-guard.ts'
 import { afterEarlier } from './after-earlier.ts'
+import { cachePageOf } from './scan/cache-page.ts'
 import { scanEntries } from './scan/scan.ts'
 import type { TaggedReads } from './tagged-reads.ts'
 import { isBytes } from './values/realm.ts'
@@ -19,7 +26,7 @@ export function scanValues(
   deps: QuorateCacheOptions,
   reads: TaggedReads,
   prefix: Key,
-  options: ScanOptions<Duration> & ReadAheadOption,
+  options: ScanOptions<Duration> & ReadAheadOption & AllStoresOption,
 ): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
   const { operations, clientOperations, topology, timeoutMs, closing, isAdapter } = deps
   checkedTimeout(options.timeout, timeoutMs)
@@ -27,9 +34,11 @@ export function scanValues(
   const nameOf = isBytes(prefix) ? (key: Uint8Array): Key => key : keyText
   const dependent = outerDependencies()
   const refusal = isAdapter ? null : closing.refusal()
+  const bytes = prefixBytes(prefix)
+  const isCacheOnly = namesWholeCache(bytes) && options[ALL_STORES] !== true
   let isFirst = true
   return scanEntries({
-    prefix: prefixBytes(prefix),
+    prefix: bytes,
     limit: checkedLimit(options.limit),
     slots: checkedSlots(options.slots),
     readAhead: options[READ_AHEAD],
@@ -40,7 +49,7 @@ export function scanValues(
         const earlier = isFirst ? clientOperations.order.afterWritesUnder(request.prefix) : null
         isFirst = false
         const page = await afterEarlier(deps, earlier, options, (rest) => operations.page(request, rest))
-        return await reads.visiblePage(page, options)
+        return await reads.visiblePage(isCacheOnly ? cachePageOf(page) : page, options)
       } catch (error) {
         throw namedError(error, 'scan', prefix)
       }

@@ -96,7 +96,15 @@ export type * from './scan/scan.ts'
 export { nextSlotIn } from './keys/slot-bitmap.ts'
 export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './scan/key-scan.ts'
 export { isDataKind, isFlushedWith, keyKindOf, mayBeLockOrPlaceholder, redisTypeOf } from './scan/key-kind.ts'
-export { databaseOfKey, withoutDatabase } from './keys/database-of-key.ts'
+export {
+  ALL_STORES,
+  type AllStoresOption,
+  databaseOfKey,
+  IN_ALL_STORES,
+  namesWholeCache,
+  storeOfKey,
+  withoutDatabase,
+} from './keys/database-of-key.ts'
 export { scannedEntryBytes } from './scan/scan-codec.ts'
 export { type KeyReservation, reserveKey, type ReservedFor, setKeyReserver } from './client/reserve-key.ts'
 export { keepRemoval, type RemovalTarget, setRemovalKeeper } from './client/keep-removal.ts'

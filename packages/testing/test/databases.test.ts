@@ -149,3 +149,37 @@ test('closing the client ends a database’s calls that wait through an outage',
   expect([await watch.next(), await lead]).toEqual([{ done: true, value: undefined }, undefined])
   expect([(await lock).code, (await failureOf(database.get('key'))).code]).toEqual(['CLOSED', 'CLOSED'])
 })
+
+test('a scan and a watch of the whole cache leave out the databases', async () => {
+  const { cache, database } = await open()
+  await database.set('job', 1)
+  await cache.setMany([
+    ['a', 1],
+    ['\0db3\0spread', 1],
+    ['{17}same-slot', 1],
+  ])
+  expect((await keysOf(cache.scan())).toSorted()).toEqual(['a', '{17}same-slot'])
+  const watch = cache.watch({ prefix: '' }, { current: true })
+  const next = async () => (await watch.next()).value
+  expect(new Set([(await next()).key, (await next()).key])).toEqual(new Set(['a', '{17}same-slot']))
+  expect(await next()).toEqual({ type: 'current' })
+  await database.del('job')
+  await cache.del('{17}same-slot')
+  expect(await next()).toMatchObject({ type: 'gone', key: '{17}same-slot' })
+})
+
+test('a scan of the whole cache needs few pages to pass large databases, and keeps its limit', async () => {
+  const { cache, database } = await open()
+  const names = Array.from({ length: 3_000 }, (_, at) => `key${at}`)
+  await database.setMany(names.map((name) => [name, 1]))
+  await cache.setMany(names.slice(0, 100).map((name) => [`\0db3\0{17}${name}`, 1]))
+  await cache.setMany([
+    ['{17}a', 1],
+    ['{17}b', 1],
+  ])
+  let pages = 0
+  const observer = ({ result }: OperationEvent): void => void (pages += result?.type === 'page' ? 1 : 0)
+  expect(await keysOf(cache.scan('', { limit: 1, observer }))).toEqual(['{17}a'])
+  expect(pages).toBeGreaterThan(0)
+  expect(pages).toBeLessThan(12)
+})

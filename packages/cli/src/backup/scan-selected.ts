@@ -5,6 +5,7 @@ import {
   DATABASE_PREFIXES,
   ENDED_SESSION_PREFIX,
   exceedsKeyLimit,
+  IN_ALL_STORES,
   KeyMap,
   type KeyRange,
   keyvCompanionOf,
@@ -47,7 +48,7 @@ export async function* scanSelected(
   call: CallOptions,
 ): AsyncGenerator<InspectedEntry> {
   const prefixes = disjoint(prefixStrings.map((text) => Buffer.from(text)))
-  for (const prefix of prefixes) yield* cache.scan(prefix, call)
+  for (const prefix of prefixes) yield* cache.scan(prefix, { ...call, ...IN_ALL_STORES })
   if (prefixStrings.includes('')) return
   const select = selectionOf({ prefix: prefixStrings })
   const isNew = ({ key }: InspectedEntry): boolean =>

@@ -66,7 +66,7 @@ async function confirmPrefixDelete(
   const place = options.db === undefined ? '' : ` in Redis database ${options.db}`
   const what =
     prefix === ''
-      ? `every key${place || ' in the cluster'}`
+      ? `every key${place || ' in the cache'}`
       : `every key${place} that begins with ${escapeLine(prefix)}`
   if (options.yes || (!canPrompt && prefix !== '')) return null
   if (!canPrompt) throw new UsageError(`this would delete ${what}: nothing was done`, 'add --yes to confirm')

@@ -24,7 +24,6 @@ import {
   databaseWords,
   keyNamesOf,
   hintAtDatabases,
-  keyCell,
   type KeyNames,
 } from '../keys/database-option.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -158,7 +157,7 @@ async function textOf(
       // Scripts take everything after the second column as the value, so a pipe gets no further column.
       const onTerminal = (cell: string): string[] => (context.screen.outIsTerminal ? [cell] : [])
       const cells = rows.map(({ key, version, ttl, text }) => [
-        keyCell(key),
+        displayKey(key),
         String(version),
         ...onTerminal(ttlText(ttl)),
         text,

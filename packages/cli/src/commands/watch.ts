@@ -10,7 +10,6 @@ import {
   databaseOption,
   keyNamesOf,
   hintAtDatabases,
-  keyCell,
   type KeyNames,
 } from '../keys/database-option.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -123,6 +122,6 @@ async function textOf(context: CliContext, { output }: WatchFlags, event: RawWat
 }
 
 function lineOf(event: RawWatchEvent): string {
-  if (event.type === 'set') return `set ${keyCell(event.key)} ${event.version} ${formatValue(event.value)}`
-  return event.type === 'gone' ? `${event.why} ${keyCell(event.key)} ${event.version}` : event.type
+  if (event.type === 'set') return `set ${displayKey(event.key)} ${event.version} ${formatValue(event.value)}`
+  return event.type === 'gone' ? `${event.why} ${displayKey(event.key)} ${event.version}` : event.type
 }

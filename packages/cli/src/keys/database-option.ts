@@ -1,7 +1,7 @@
 // The option `--db`, which lets `get`, `scan`, `del`, `watch`, `export` and `import` name keys as a client of the `--redis` port does.
 import assert from 'node:assert/strict'
-import { type CallOptions, displayKey, labelledKey, listDatabases, listNodes } from '@quorate/inspection'
-import { databaseOfKey, type PinnedDatabase, pinnedDatabases } from '@quorate/protocol'
+import { type CallOptions, listDatabases, listNodes } from '@quorate/inspection'
+import { type PinnedDatabase, pinnedDatabases } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
 import { integerBetween } from '../usage/arguments.ts'
 import { FIRST_TIMEOUT_MS } from '../backup/redis-settings.ts'
@@ -40,10 +40,6 @@ export function keyNamesOf({ db }: DatabaseFlags): KeyNames {
   const prefix = Buffer.from(databaseNamed(db).prefix)
   return { storedKey: (name) => prefix.toString() + name, nameOf: (key) => key.subarray(prefix.length) }
 }
-
-/** Returns a key for a table. A stored key of a Redis database gets the number and the name that its clients use. */
-export const keyCell = (key: Uint8Array): string =>
-  databaseOfKey(key) > 0 ? labelledKey(displayKey(key)) : displayKey(key)
 
 /** Returns the words that select the same database in a suggested command. */
 export const databaseWords = ({ db }: DatabaseFlags): string[] =>

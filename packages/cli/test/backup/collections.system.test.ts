@@ -10,6 +10,7 @@ import {
   type CopiedEntry,
   decodeOwnerRecord,
   encodeOwnerRecord,
+  IN_ALL_STORES,
   isCollectionKey,
   isOwnerKey,
   ownerKey,
@@ -177,7 +178,7 @@ beforeAll(async () => {
 // Every test ends with the check that no page has leaked.
 afterEach(async () => {
   beforeTransaction = () => null
-  for await (const { key } of cache.scan('')) await cache.del(key)
+  for await (const { key } of cache.scan('', IN_ALL_STORES)) await cache.del(key)
   await untilRows(0)
 })
 afterAll(async () => {

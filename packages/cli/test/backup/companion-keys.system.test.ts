@@ -5,7 +5,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import { type Cache, type Codec, type CodecName, connect } from '@quorate/client'
-import { type RawClient, tagStatePrefix, VACANT } from '@quorate/protocol'
+import { IN_ALL_STORES, type RawClient, tagStatePrefix, VACANT } from '@quorate/protocol'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { storedCodec } from '../../src/files/stored-value.ts'
 import { QuorateSessionStore } from '../../../express-session/src/index.ts'
@@ -69,7 +69,7 @@ async function limitedTo(name: string, prefix: string): Promise<Cache> {
 
 async function allKeys(): Promise<string[]> {
   const keys = []
-  for await (const { key } of raw.scan('')) keys.push(key)
+  for await (const { key } of raw.scan('', IN_ALL_STORES)) keys.push(key)
   return keys.toSorted()
 }
 

@@ -67,13 +67,6 @@ test('--db refuses a stored number with the step, and deletes nothing', async ()
   expect([...terminal.cache.entries.keys()]).toEqual(keys)
 })
 
-test('without --db, tables show the database and the name of each key', async () => {
-  for (const command of ['scan', 'watch']) {
-    const { out } = await open(true).type(command)
-    for (const key of ['[db 0] s:1', '[db 1] s:1', '[cluster db 1] s:1']) expect(out).toContain(key)
-  }
-})
-
 test.each(['get x', 'scan x', 'del x', 'del --prefix x --yes', 'watch x'])(
   '%s hints at --db only if the plain port has keys',
   async (line) => {
@@ -100,4 +93,10 @@ test('export --db writes the names of one database, and import --db pins them in
   const target = openStored()
   expect((await imported(target, file, '--db', '1')).code).toBe(0)
   expect([...target.kept]).toEqual([[stored[17], { stored: keys.indexOf(stored[16]), evict: false }]])
+})
+
+test("without --db, del --prefix '' spares the Redis databases", async () => {
+  const terminal = open(true)
+  expect((await terminal.type('del', '--prefix', '', '--yes')).out).toBe('deleted 1\n')
+  expect([...terminal.cache.entries.keys()]).toEqual([stored[1], stored[16], stored[17]])
 })

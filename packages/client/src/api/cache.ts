@@ -133,7 +133,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
    * Iterates over the entries whose keys begin with `prefix`, by default all: `for await (const { key, value } of cache.scan('user:'))`.
    * The client reads pages, and each page is linearizable. An entry that does not change during the scan appears exactly once; an entry
    * that changes appears once or not at all (docs/guide/consistency.md, "Scans"). Keys with the same hash tag appear in byte order, others
-   * in no particular order.
+   * in no particular order. The entries of the Redis databases are left out: use `database(n).scan()`.
    * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws the errors of a read, and `KEY_INVALID` for a
    * key that is not UTF-8.
    */

@@ -21,6 +21,8 @@ export interface FetchedPage {
   readonly t: number
   /** The shard's version counter when the page was read. */
   readonly version: number
+  /** The number of entries that were removed from the page, because they belong to other stores. */
+  readonly omitted?: number
 }
 
 export interface ScanSpec<Item> {
@@ -56,10 +58,12 @@ export async function* scanEntries<Item>({
 }: ScanSpec<Item>): AsyncGenerator<Item, void, undefined> {
   const progress = ScanProgress.within(prefix, slots)
   let wanted = entriesMax
+  // Pages grow with the omitted entries, or a scan with a small limit would need a request for each of them.
+  let omittedSoFar = 0
   const fetchNext = (): Promise<FetchedPage> | null => {
     if (progress.position === null || wanted <= 0) return null
     const { slot, after } = progress.position
-    const limit = Math.min(wanted, limits.scanEntries)
+    const limit = Math.min(wanted + omittedSoFar, limits.scanEntries)
     const sectionFor = (group: number): ScanSection => {
       return { group, slots: progress.of(group, topology), after, prefix, limit }
     }
@@ -67,7 +71,8 @@ export async function* scanEntries<Item>({
   }
   let fetching = fetchNext()
   while (fetching !== null) {
-    const { page, section, t } = await fetching
+    const { page, section, t, omitted = 0 } = await fetching
+    omittedSoFar += omitted
     progress.advance(section.slots, page.next)
     const ahead = readAhead && wanted === Infinity ? fetchNext() : null
     // A failure is thrown when the page has its turn, which never comes if the caller stops.
@@ -80,6 +85,7 @@ export async function* scanEntries<Item>({
       if (item === undefined) continue
       wanted -= 1
       yield item
+      if (wanted === 0) return
     }
     fetching = ahead ?? fetchNext()
   }

@@ -1,5 +1,5 @@
 // The watches of one client.
-import { keyKindOf, type KeyWatch, type KindWatch, QuorateError } from '@quorate/protocol'
+import { keyKindOf, type KeyWatch, type KindWatch, namesWholeCache, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { type DatabaseAccess, IN_DATABASE, type InDatabaseOption } from '../api/in-database.ts'
 import { keyBytes, keyText, prefixBytes } from '../api/key.ts'
@@ -24,6 +24,8 @@ export interface WatchRegistryDeps extends StreamDeps {
 interface WatchKind {
   readonly keysOnly?: boolean
   readonly showsTagState?: boolean
+  /** The Redis ports watch the stored keys of all stores at once. */
+  readonly isInAllStores?: boolean
   readonly database?: DatabaseAccess | undefined
 }
 
@@ -42,7 +44,7 @@ export class WatchRegistry {
     target: WatchTarget<Key>,
     options: WatchOptions,
     reads: WatchSpec['entries'],
-    { keysOnly = false, showsTagState = false, database }: WatchKind = {},
+    { keysOnly = false, showsTagState = false, isInAllStores = false, database }: WatchKind = {},
   ): WatchRun {
     const { name, isPrefix } = checkedTarget(target)
     const { current = false, renewals = false, signal } = options
@@ -64,8 +66,19 @@ export class WatchRegistry {
       dependencyOf: (entry, t) => reads.dependencyOf?.(entry, t) ?? null,
     }
     const inDatabase: InDatabaseOption = { [IN_DATABASE]: database }
+    const isCacheOnly = namesWholeCache(filter.key) && !isInAllStores
     const run = new WatchRun(
-      { filter, current, cursor, keyOf, entries, showsTagState, onUnreadableEntry, onUnreadableChange },
+      {
+        filter,
+        current,
+        cursor,
+        keyOf,
+        entries,
+        showsTagState,
+        isCacheOnly,
+        onUnreadableEntry,
+        onUnreadableChange,
+      },
       {
         ...this.#deps,
         page: (spec, abort) => withoutContext(() => operations.page(spec, { signal: abort, ...inDatabase })),
@@ -94,12 +107,17 @@ export class WatchRegistry {
       { prefix },
       { renewals: true },
       { valueOf: () => null, isVisible: () => true },
-      { keysOnly: true },
+      { keysOnly: true, isInAllStores: true },
     ) as KeyWatch
   }
 
   openKinds(prefix: Uint8Array): KindWatch {
-    return this.open({ prefix }, {}, { valueOf: keyKindOf, isVisible: () => true }) as KindWatch
+    return this.open(
+      { prefix },
+      {},
+      { valueOf: keyKindOf, isVisible: () => true },
+      { isInAllStores: true },
+    ) as KindWatch
   }
 
   close(): void {

@@ -4,6 +4,7 @@ import {
   QuorateError,
   type ScannedEntry,
   slotOfFilter,
+  storeOfKey,
   type Value,
   type WatchedChange,
   type WatchFilter,
@@ -16,6 +17,7 @@ import type { Watch } from '../api/watch.ts'
 import { errorOf } from '../calls/failures.ts'
 import { isFinal } from '../calls/retry-policy.ts'
 import { BACKOFF_MS_MAX } from '../limits.ts'
+import { cachePageOf } from '../scan/cache-page.ts'
 import type { ScanPageRequest } from '../scan/page-call.ts'
 import type { FetchedPage } from '../scan/scan.ts'
 import type { TagDependency } from '../tags/tag-scope.ts'
@@ -54,6 +56,7 @@ export interface WatchSpec {
     dependencyOf?(entry: ScannedEntry, t: number): TagDependency | null
   }
   readonly showsTagState: boolean
+  readonly isCacheOnly: boolean
   /** Handles a current entry that cannot be decoded. If undefined, such an entry ends the watch. */
   readonly onUnreadableEntry: OnUnreadable
   /** Handles a change that cannot be decoded. If undefined, such a change ends the watch. */
@@ -359,7 +362,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   async #fetchPage(scan: Scan, spec: ScanPageRequest): Promise<void> {
     scan.isFetching = true
     try {
-      scan.entries.addPage(await this.#deps.page(spec, scan.abort.signal))
+      const page = await this.#deps.page(spec, scan.abort.signal)
+      scan.entries.addPage(this.#spec.isCacheOnly ? cachePageOf(page) : page)
     } catch (error) {
       if (this.#scan !== scan) return
       if (!(error instanceof QuorateError) || isFinal(error.code)) return this.failed(error)
@@ -378,6 +382,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     onUnreadable: OnUnreadable,
   ): AnyWatchEvent | null {
     if (isTagStateKey(change.key) && !this.#spec.showsTagState) return null
+    if (this.#spec.isCacheOnly && storeOfKey(change.key) !== 0) return null
     if ('why' in change) return this.#decode(change, t, onUnreadable)
     const shown = withoutWindow(change, t)
     if (shown === null)

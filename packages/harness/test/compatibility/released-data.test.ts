@@ -7,6 +7,7 @@ import {
   type ClientReply,
   decodeClientFrame,
   decodeServerFrame,
+  IN_ALL_STORES,
   LEVEL,
   LEVEL_MIN,
   VALUE_FILES_LEVEL,
@@ -96,7 +97,7 @@ describe.each(releases)('data directories of release %s', (release) => {
       // Besides the entries there are only the keys of adapters and counters.
       const keys = new Set(contents.entries.map(({ key }) => Buffer.from(key).toString('hex')))
       const others: string[] = []
-      for await (const { key } of byCodec.raw.scan(new Uint8Array()))
+      for await (const { key } of byCodec.raw.scan(new Uint8Array(), IN_ALL_STORES))
         if (!keys.delete(Buffer.from(key).toString('hex'))) others.push(Buffer.from(key).toString())
       expect(keys).toEqual(new Set())
       const unlisted = ['called', ...(contents.features?.prefixes ?? [])]

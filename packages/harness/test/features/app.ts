@@ -1,4 +1,5 @@
 // An application of a cluster, with the three ways in which users reach it: Quorate's client, a Redis client and the command.
+import { IN_ALL_STORES } from '@quorate/protocol'
 import { type Cache, connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { outputOf } from '../../src/shared/os/restartable-process.ts'
@@ -66,7 +67,7 @@ export class App {
     })
     try {
       const keys = []
-      for await (const { key } of raw.scan('')) keys.push(key)
+      for await (const { key } of raw.scan('', IN_ALL_STORES)) keys.push(key)
       return keys
     } finally {
       await raw.close()

@@ -48,6 +48,11 @@ export function useCopyEnds(onStart: (source: CopyEnd, target: CopyEnd) => void)
     ends.push(source, target)
     onStart(source, target)
   })
-  beforeEach(async () => void (await Promise.all(ends.map((end) => end.db(0, end.clusterPort).flushall()))))
+  beforeEach(
+    async () =>
+      void (await Promise.all(
+        ends.flatMap((end) => [end.db(0).flushall(), end.db(0, end.clusterPort).flushall()]),
+      )),
+  )
   afterAll(async () => void (await Promise.all(ends.map((end) => end.close()))))
 }

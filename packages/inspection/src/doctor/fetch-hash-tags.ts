@@ -1,5 +1,5 @@
 // Finds the hash tags that fill the shards which evict early. Nodes count bytes only by slot, so the tag comes from a sample of the keys.
-import { QuorateError } from '@quorate/protocol'
+import { IN_ALL_STORES, QuorateError } from '@quorate/protocol'
 import type { CallOptions, InspectedClient } from '../inspected-client.ts'
 import type { ClusterInfo } from './finding.ts'
 import { listCrowded } from './room-checks.ts'
@@ -29,6 +29,7 @@ async function commonestTag(
   try {
     for await (const { key } of cache.scan(new Uint8Array(0), {
       ...call,
+      ...IN_ALL_STORES,
       slots: [slot, slot],
       limit: SAMPLE_KEYS,
     })) {

@@ -1,5 +1,6 @@
 // Deletes the keys under a prefix, for a keyspace's `clear` and for `quorate del --prefix` (docs/guide/client.md, "Clearing a keyspace").
 import { QuorateError } from '../errors/errors.ts'
+import { namesWholeCache, storeOfKey } from '../keys/database-of-key.ts'
 import { limits } from '../limits.ts'
 import { isDataKind } from '../scan/key-kind.ts'
 import type { ScannedKey } from '../scan/key-scan.ts'
@@ -29,9 +30,10 @@ const ALL_SLOTS = [{ first: 0, last: limits.slots - 1 }]
  */
 export async function deletePrefix(prefix: Uint8Array, deletion: PrefixDeletion): Promise<void> {
   const { cache, listing, includes, includesLock } = deletion
+  const isInStore = (key: Uint8Array): boolean => !namesWholeCache(prefix) || storeOfKey(key) === 0
   for await (const page of cache.scanKeys({ prefix, slots: ALL_SLOTS }, limits.scanEntries, listing)) {
     const chosen: ScannedKey[] = []
-    for (const one of page.keys.filter(({ key }) => includes(key)))
+    for (const one of page.keys.filter(({ key }) => isInStore(key) && includes(key)))
       if (isDeleted(one) || (one.kind === 'lock' && (await includesLock?.(one.key)))) chosen.push(one)
     await deleteKeys(chosen, deletion)
   }

@@ -1,4 +1,5 @@
-// Finds the Redis database that a stored key belongs to.
+// Splits a stored key into its store and its name. The stores are the cache, which is also database 0 of the cluster port, and the Redis
+// databases 1 to 31.
 import { utf8 } from '../bytes/text.ts'
 import { DATABASE_PREFIXES, FILL_LEASE_PREFIX } from './companion-keys.ts'
 import { hasAt } from '../bytes/starts-with.ts'
@@ -34,3 +35,25 @@ export function withoutDatabase(key: Uint8Array): Uint8Array {
   const main = key.subarray(FILL_LEASE_PREFIX.length)
   return Uint8Array.of(...FILL_LEASE_PREFIX, ...main.subarray(databasePrefixBytes(main)))
 }
+
+/** Returns the number of the key's store, which is 0 for the cache. A fill lease belongs to the store of the key that is being loaded. */
+export function storeOfKey(key: Uint8Array): number {
+  if (key[0] !== 0) return 0
+  const main = hasAt(key, 0, FILL_LEASE_PREFIX) ? key.subarray(FILL_LEASE_PREFIX.length) : key
+  return Math.max(0, databaseOfKey(main))
+}
+
+/**
+ * Returns true if a listing, watch or deletion of the prefix must leave out the Redis databases. Their stored keys begin with a zero byte,
+ * so the empty prefix is the only one that could match them by accident.
+ */
+export const namesWholeCache = (prefix: Uint8Array): boolean => prefix.length === 0
+
+export const ALL_STORES: unique symbol = Symbol.for('quorate.allStores')
+
+/** With this option, a scan of the empty prefix also yields the entries of the Redis databases, under their stored keys. */
+export interface AllStoresOption {
+  readonly [ALL_STORES]?: boolean | undefined
+}
+
+export const IN_ALL_STORES: object = { [ALL_STORES]: true }

@@ -1,4 +1,4 @@
-// Deletes the keys of one database or of all (docs/internals/redis-port.md, "Whole databases").
+// Deletes the keys of one database, or of all databases of one port (docs/internals/redis-port.md, "Whole databases").
 //
 // A database that lies in one slot is flushed with one log entry (docs/internals/flush.md). The keys of other databases are listed
 // and deleted one by one, as are those of a token that may write only some keys. That takes time for each key, and sends each key
@@ -6,13 +6,13 @@
 import { QuorateError } from '@quorate/client'
 import { bufferOf, isPinnedDatabase, OK, prefixOf, type Reply } from '@quorate/redis-commands'
 import {
-  databaseOfKey,
   flushAtOnce,
   type KeyRange,
   type PinnedDatabase,
   pinnedDatabases,
   type Program,
   resultsByKey,
+  storeOfKey,
 } from '@quorate/protocol'
 import { ALL_SLOTS } from '../cluster/topology.ts'
 import type { ClientState, Context } from '../context.ts'
@@ -46,7 +46,7 @@ export async function flushKeys(context: Context, isAll: boolean): Promise<Reply
   const ranges = failures.length > 0 ? [] : rangesOf(context.client, isAll, flushed)
   const running: Promise<unknown>[] = []
   try {
-    for await (const batch of batchesOf(context, ranges, isAll, flushed)) {
+    for await (const batch of batchesOf(context, ranges, isAll)) {
       running.push(clear(batch).catch((error: unknown) => failures.push(error)))
       if (running.length === BATCHES_IN_FLIGHT) await running.shift()
       if (failures.length > 0) break
@@ -74,7 +74,7 @@ async function flushWholeDatabases(
     runProgram: (program: Program) => cache.runProgram({ ...program, isAborted: isAbandoned }),
   }
   const chosen = pinnedDatabases.filter(
-    ({ number }) => (isAll || number === client.database) && flushesAtOnce(context, number),
+    ({ number }) => isNamed(client, isAll, number) && flushesAtOnce(context, number),
   )
   const flush = async (database: PinnedDatabase): Promise<void> => {
     try {
@@ -89,7 +89,10 @@ async function flushWholeDatabases(
   return flushed
 }
 
-/** At the plain port, FLUSHALL spares the databases that the client cannot select, and so the keys of Quorate's client. */
+/** FLUSHALL spares the databases that the client cannot select, which are those of the other port. */
+const isNamed = ({ database, settings }: ClientState, isAll: boolean, store: number): boolean =>
+  isAll ? isPinnedDatabase(store) !== settings.isCluster : store === database
+
 function rangesOf(
   { database, settings }: ClientState,
   isAll: boolean,
@@ -108,7 +111,6 @@ async function* batchesOf(
   { cache, client }: Context,
   ranges: readonly KeyRange[],
   isAll: boolean,
-  flushed: ReadonlySet<number>,
 ): AsyncGenerator<Buffer[]> {
   const batch: Buffer[] = []
   for (const range of ranges)
@@ -117,8 +119,8 @@ async function* batchesOf(
       for (const { key: stored, kind } of keys) {
         // Placeholders go too, or a value that was loaded before the flush could be stored after it. Tag state would stay for ever if its
         // entries had no time to live.
-        const database = databaseOfKey(stored)
-        if (kind === 'lock' || flushed.has(database) || !(isAll || database === client.database)) continue
+        const store = storeOfKey(stored)
+        if (kind === 'lock' || !isNamed(client, isAll, store)) continue
         if (batch.push(bufferOf(stored)) === BATCH_KEYS) yield batch.splice(0)
       }
     }

@@ -436,13 +436,16 @@ describe('key by key', () => {
     expect(await cluster.wait(flushAtOnce(owner.cache, database))).toBe(true)
   })
 
-  it('FLUSHALL flushes each one-slot database at once, and deletes only the other keys', async () => {
+  it('FLUSHALL flushes each one-slot database at once, and spares the other port', async () => {
     const { open, shard } = await start()
     holdCollector()
     const ports = [await open({ database: 1 }), await open(), await open({ database: 31 })]
     for (const { ask } of ports) await ask('SET a 1')
+    const values = async () => (await Promise.all(ports.map(({ ask }) => ask('GET a')))).flat()
     expect(await ports[0].ask('FLUSHALL')).toEqual(['+OK'])
-    for (const { ask } of ports) expect(await ask('GET a')).toEqual(['$-1'])
+    expect(await values()).toEqual(['$-1', '1', '1'])
+    expect(await ports[1].ask('FLUSHALL')).toEqual(['+OK'])
+    expect(await values()).toEqual(['$-1', '$-1', '$-1'])
     expect(shard().keys).toBe(2)
   })
 })

@@ -6,6 +6,7 @@ import {
   type BundledProgram,
   decodeBundleReply,
   encodeBundle,
+  IN_ALL_STORES,
   programLimits,
   type ProgramResult,
   type RawClient,
@@ -28,7 +29,7 @@ export const programsTarget: FuzzTarget = {
     return async (random) => {
       // Inputs must be independent of each other.
       const keys: Uint8Array[] = []
-      for await (const { key } of cache.scan(new Uint8Array())) keys.push(key)
+      for await (const { key } of cache.scan(new Uint8Array(), IN_ALL_STORES)) keys.push(key)
       await cache.delMany(keys)
       const valid = random.chance(0.3) ? bundleOf(random) : bodyOf(random)
       const bytes = (random.chance(0.4) ? mutate(random, valid, MIB) : valid).subarray(

@@ -1,6 +1,6 @@
 // Finds leaks of the rows that scans hide: the pages and owner records of collections, and the stored replies of large programs.
 import type { NodeStatus } from '@quorate/node'
-import { limits, META_GROUP, QuorateError } from '@quorate/protocol'
+import { IN_ALL_STORES, limits, META_GROUP, QuorateError } from '@quorate/protocol'
 import type { Violation } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'
 import type { Worker } from './worker.ts'
@@ -34,7 +34,7 @@ async function countHiddenRows({ client }: Worker): Promise<number | null> {
   try {
     let visible = 0
     const onUnreadable = (): void => void (visible += 1)
-    for await (const _ of cache.scan(new Uint8Array(0), { onUnreadable })) visible += 1
+    for await (const _ of cache.scan(new Uint8Array(0), { ...IN_ALL_STORES, onUnreadable })) visible += 1
     const replicas = (await cache.status()).flatMap(
       ({ status }) => (status as NodeStatus | null)?.shards ?? [],
     )

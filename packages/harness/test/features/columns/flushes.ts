@@ -20,5 +20,5 @@ export const flushDatabase: Column = flush('FLUSHDB', 'plain', /^Redis database 
 export const otherFlushes: readonly Column[] = [
   flush('FLUSHALL', 'plain', /^Redis database (?:16|31)\b/),
   flush('FLUSHDB', 'cluster', /^Redis (?!database [1-9])/),
-  flush('FLUSHALL', 'cluster', /./),
+  flush('FLUSHALL', 'cluster', /^(?!Redis database (?:16|31)\b)/),
 ]

@@ -99,9 +99,13 @@ export { isDataKind, isFlushedWith, keyKindOf, mayBeLockOrPlaceholder, redisType
 export {
   ALL_STORES,
   type AllStoresOption,
+  DATABASE_PREFIXES,
   databaseOfKey,
+  FILL_LEASE_PREFIX,
   IN_ALL_STORES,
+  isUnderPrefixes,
   namesWholeCache,
+  splitKey,
   storeOfKey,
   withoutDatabase,
 } from './keys/database-of-key.ts'

@@ -1,9 +1,13 @@
 // Parses and rewrites entries stored by the Keyv adapter (docs/internals/adapters.md, "Stored format").
 import { resolveCodec } from '@quorate/client'
 import { tryDecompress } from '@quorate/inspection'
-import { compressValue, decompressValue, type KeyvCompanion } from '@quorate/protocol'
+import { compressValue, decompressValue, type KeyvCompanion, splitKey } from '@quorate/protocol'
 
-export const DEFAULT_KEYV_PREFIX = 'keyv'
+const DEFAULT_PREFIX = Buffer.from('keyv')
+
+/** Returns true if the stored prefix is that of an adapter without the `prefix` option, in any store. */
+export const isDefaultKeyvPrefix = (prefix: string): boolean =>
+  DEFAULT_PREFIX.equals(splitKey(Buffer.from(prefix)).name)
 
 export type KeyvNamespace = Pick<KeyvCompanion, 'prefix' | 'namespace'>
 

@@ -3,8 +3,8 @@
 import { keyvCompanionOf } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
 import {
-  DEFAULT_KEYV_PREFIX,
   generationKeyOf,
+  isDefaultKeyvPrefix,
   type KeyvNamespace,
   type KeyvValue,
   parseKeyvValue,
@@ -91,7 +91,7 @@ export class SavedGenerations {
     return splits
       .filter(([, rest]) => length > 0 && rest[length] === ':')
       .map(([prefix, rest]) => ({ prefix, namespace: rest.slice(0, length) }))
-      .filter((one) => isSerialized || one.prefix === DEFAULT_KEYV_PREFIX || this.#isSaved(one))
+      .filter((one) => isSerialized || isDefaultKeyvPrefix(one.prefix) || this.#isSaved(one))
   }
 
   /**
@@ -100,7 +100,7 @@ export class SavedGenerations {
    */
   #firstVersionNamespaces(prefix: string, rest: string, { generation }: KeyvValue): KeyvNamespace[] {
     const byVersion = this.#namespaces.get(prefix)
-    if (byVersion === undefined && prefix !== DEFAULT_KEYV_PREFIX) return []
+    if (byVersion === undefined && !isDefaultKeyvPrefix(prefix)) return []
     const named = splitsOf(rest).map(([namespace]) => ({ prefix, namespace }))
     if (named.some((one) => this.#isSaved(one))) return named
     return [...named, { prefix, namespace: byVersion?.get(generation) ?? '' }]

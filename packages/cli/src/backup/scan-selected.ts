@@ -13,6 +13,7 @@ import {
   pinnedDatabases,
   QuorateError,
   type RawClient,
+  splitKey,
   startsWith,
 } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
@@ -49,23 +50,38 @@ export async function* scanSelected(
 ): AsyncGenerator<InspectedEntry> {
   const prefixes = disjoint(prefixStrings.map((text) => Buffer.from(text)))
   for (const prefix of prefixes) yield* cache.scan(prefix, { ...call, ...IN_ALL_STORES })
-  if (prefixStrings.includes('')) return
+  if (prefixes.some((prefix) => splitKey(prefix).name.length === 0)) return
+  yield* companionsOf(cache, prefixes, call, ALL_SLOTS)
+  // A prefix that names no database applies in all of them.
+  const names = prefixes.filter((prefix) => splitKey(prefix).head.length === 0)
+  if (names.length === 0) return
+  const slots = await slotsOfDatabases(cache, call)
+  for (const head of DATABASE_PREFIXES) {
+    if ((await probe(cache, head, call, slots)) === 'empty') continue
+    const stored = names.map((name) => Buffer.concat([head, name]))
+    for (const prefix of stored) yield* scanCompanions(cache, prefix, call, slots)
+    yield* companionsOf(cache, stored, call, slots)
+  }
+}
+
+/** Yields the companion keys that lie outside the prefixes, in the store of each prefix. */
+async function* companionsOf(
+  cache: ScannedCache,
+  prefixes: readonly Uint8Array[],
+  call: CallOptions,
+  slots: SlotRanges,
+): AsyncGenerator<InspectedEntry> {
+  const prefixStrings = prefixes.map((prefix) => Buffer.from(prefix).toString())
   const select = selectionOf({ prefix: prefixStrings })
   const isNew = ({ key }: InspectedEntry): boolean =>
     select({ key }) === null && !prefixes.some((prefix) => startsWith(key, prefix))
-  const databaseSlots = await slotsOfDatabases(cache, call)
   const generations = await generationsOf(cache, prefixStrings, call)
   yield* generations.filter(isNew)
-  const scans = [
-    ...prefixes.flatMap((prefix) => [
-      scanCompanions(cache, Buffer.concat([ENDED_SESSION_PREFIX, prefix]), call),
-      ...DATABASE_PREFIXES.map((head) =>
-        scanCompanions(cache, Buffer.concat([head, prefix]), call, databaseSlots),
-      ),
-    ]),
-    ...(await apartPrefixesOf(cache, generations, call)).map((prefix) => scanCompanions(cache, prefix, call)),
-  ]
-  for (const scan of scans) for await (const entry of scan) if (isNew(entry)) yield entry
+  const ended = prefixes
+    .map(splitKey)
+    .map(({ head, name }) => Buffer.concat([head, ENDED_SESSION_PREFIX, name]))
+  for (const prefix of [...ended, ...(await apartPrefixesOf(cache, generations, call))])
+    for await (const entry of scanCompanions(cache, prefix, call, slots)) if (isNew(entry)) yield entry
 }
 
 /** Resolves with false only if the prefixes certainly select no key. A token may lack the right to read. */

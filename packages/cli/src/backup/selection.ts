@@ -1,15 +1,17 @@
 // Decides which entries are backed up and which are restored (docs/operations/backup.md, "Selecting keys").
 import {
   type CopiedEntry,
+  decodeLockValue,
   ENDED_SESSION_PREFIX,
   isTagStateKey,
+  isUnderPrefixes,
   type KeyvCompanion,
   keyvCompanionOf,
-  decodeLockValue,
   mainKeyOf,
+  splitKey,
   startsWith,
 } from '@quorate/protocol'
-import { apartPrefixOf, DEFAULT_KEYV_PREFIX, entriesPrefixOf } from './keyv-entry.ts'
+import { apartPrefixOf, entriesPrefixOf, isDefaultKeyvPrefix } from './keyv-entry.ts'
 
 export interface SelectionFlags {
   /** The key prefixes to include. If there are none, all keys are included. */
@@ -72,12 +74,13 @@ export const isSavedLock = ({ pinned, value }: Pick<CopiedEntry, 'pinned' | 'val
   pinned && decodeLockValue(value.subarray(1)) !== null
 
 function isIncluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
-  if (hasAnyPrefix(key, prefixes)) return true
+  if (isUnderPrefixes(key, prefixes)) return true
   const keyv = keyvCompanionOf(key)
-  if (keyv?.type !== 'generation') return hasAnyPrefix(nameOf(key, keyv), prefixes)
+  if (keyv?.type !== 'generation') return isUnderPrefixes(nameOf(key, keyv), prefixes)
   // A namespace's entries are unreadable without its generation key, so a prefix that selects any entry also selects that key.
   return [entriesPrefixOf(keyv), apartPrefixOf(keyv)]
     .map((text) => Buffer.from(text))
+    .flatMap((entries) => [entries, splitKey(entries).name])
     .some((entries) => prefixes.some((one) => startsWith(entries, one) || startsWith(one, entries)))
 }
 
@@ -86,11 +89,12 @@ function isIncluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
  * an application's own key, and losing that would be worse than keeping a stray marker.
  */
 function isExcluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
-  if (hasAnyPrefix(key, prefixes)) return true
-  if (startsWith(key, ENDED_SESSION_PREFIX) && !startsWith(key, ENDED_DEFAULT_SESSION)) return false
+  if (isUnderPrefixes(key, prefixes)) return true
+  const { name } = splitKey(key)
+  if (startsWith(name, ENDED_SESSION_PREFIX) && !startsWith(name, ENDED_DEFAULT_SESSION)) return false
   const keyv = keyvCompanionOf(key)
-  if (keyv?.type === 'generation' && keyv.prefix !== DEFAULT_KEYV_PREFIX) return false
-  return hasAnyPrefix(nameOf(key, keyv), prefixes)
+  if (keyv?.type === 'generation' && !isDefaultKeyvPrefix(keyv.prefix)) return false
+  return isUnderPrefixes(nameOf(key, keyv), prefixes)
 }
 
 /**
@@ -99,9 +103,6 @@ function isExcluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
  */
 const nameOf = (key: Uint8Array, keyv: KeyvCompanion | null): Uint8Array | null =>
   keyv?.type === 'apart' ? Buffer.from(entriesPrefixOf(keyv) + keyv.name) : mainKeyOf(key)
-
-const hasAnyPrefix = (key: Uint8Array | null, prefixes: readonly Uint8Array[]): boolean =>
-  key !== null && prefixes.some((one) => startsWith(key, one))
 
 const hasSessionPrefix = (key: Uint8Array): boolean => isExcluded(key, SESSION_PREFIXES)
 
@@ -115,7 +116,7 @@ const COOKIE_FIELD = Buffer.from('originalMaxAge')
  * `session:1` for other reasons. `value` has no type tag.
  */
 export function isSession(key: Uint8Array, value: Uint8Array | number, isExpiring: boolean): boolean {
-  if (startsWith(key, ENDED_DEFAULT_SESSION)) return isExpiring
+  if (startsWith(splitKey(key).name, ENDED_DEFAULT_SESSION)) return isExpiring
   if (typeof value === 'number') return false
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
   if (!bytes.includes(COOKIE_FIELD)) return false

@@ -174,6 +174,20 @@ describe.each([
     expect(await load()).toMatchObject({ written: 0, present: 12 })
   })
 
+  test.each([[[]], [['--prefix', 'keyv:users:']]])(
+    'Keyv entries of a Redis database come back with the flags %j, except entries that were cleared',
+    async (flags) => {
+      const store = Object.assign(new QuorateKeyv(cache.database(2)), { namespace: 'users' })
+      await store.set('users:old', grace)
+      await store.clear()
+      await store.setMany(['users:1', 'apart'].map((key) => ({ key, value: ada })))
+      await save(...flags)
+      await loseEverything()
+      expect(await load(...flags)).toMatchObject({ written: 3, cleared: saving === 'backup' ? 1 : 0 })
+      expect(await store.getMany(['users:1', 'apart', 'users:old'])).toEqual([ada, ada, undefined])
+    },
+  )
+
   test('loaded Keyv entries join a namespace that is in use, and replace cleared entries', async () => {
     const store = keyvOf('users')
     const keys = ['users:1', 'users:2', 'users:3']
@@ -445,4 +459,19 @@ test('restore --replace says that other keys stay, unless the cluster is empty',
   expect([await restore(), await restore('--replace', '--prefix', 'user:')]).toEqual(['', ''])
   await loseEverything()
   expect(await restore('--replace')).toBe('')
+})
+
+test('export --db with a prefix takes the companion keys along, and import --db puts them into another database', async () => {
+  const keyvIn = (number: number) =>
+    Object.assign(new QuorateKeyv(cache.database(number)), { namespace: 'users' })
+  await keyvIn(2).setMany(['users:1', 'apart'].map((key) => ({ key, value: ada })))
+  await cache.database(2).setMany([
+    ['ended/a:1', 2],
+    ['ended/b:1', 2],
+  ])
+  const prefixes = ['--prefix', 'keyv:users:', '--prefix', 'a:']
+  expect(await typed('export', file('moved.jsonl'), '--db', '2', ...prefixes)).toMatchObject({ entries: 4 })
+  await typed('import', file('moved.jsonl'), '--db', '3')
+  expect(await keyvIn(3).getMany(['users:1', 'apart'])).toEqual([ada, ada])
+  expect(await cache.database(3).get('ended/a:1')).toBe(2)
 })

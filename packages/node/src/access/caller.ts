@@ -1,18 +1,17 @@
 // Checks a caller's permissions. Every server port uses these checks before admitting a request, and no other code makes that decision.
 import {
-  compareBytes,
-  type TransactionChange,
   collectionIdOf,
   CommandCursor,
+  compareBytes,
   decodeSection,
   isCollectionKey,
+  isCommandSection,
   isOwnerKey,
-  leasedNameOf,
+  isUnderPrefixes,
   mainKeyOf,
   mainPrefixOf,
   type Right,
-  isCommandSection,
-  startsWith,
+  type TransactionChange,
 } from '@quorate/protocol'
 
 export interface Caller {
@@ -37,7 +36,9 @@ export function mayRead({ rights, prefixes }: Caller, keys: readonly Uint8Array[
 /** Returns true if the caller may read every key that begins with `prefix`, as a scan or a watch does. */
 export function mayReadPrefix({ rights, prefixes }: Caller, prefix: Uint8Array): boolean {
   if (!rights.has('read')) return false
-  return prefixes === null || hasPrefix(prefix, prefixes) || hasPrefix(mainPrefixOf(prefix), prefixes)
+  return (
+    prefixes === null || isUnderPrefixes(prefix, prefixes) || isUnderPrefixes(mainPrefixOf(prefix), prefixes)
+  )
 }
 
 export function mayWrite({ rights, prefixes }: Caller, key: Uint8Array): boolean {
@@ -94,7 +95,4 @@ function dependsOnOwner([owner, ...pages]: readonly TransactionChange[]): boolea
 
 /** Permission for a key also covers the auxiliary keys that features store on its behalf. */
 const isWithin = (key: Uint8Array, prefixes: readonly Uint8Array[]): boolean =>
-  hasPrefix(key, prefixes) || hasPrefix(mainKeyOf(key), prefixes) || hasPrefix(leasedNameOf(key), prefixes)
-
-const hasPrefix = (key: Uint8Array | null, prefixes: readonly Uint8Array[]): boolean =>
-  key !== null && prefixes.some((prefix) => startsWith(key, prefix))
+  isUnderPrefixes(key, prefixes) || isUnderPrefixes(mainKeyOf(key), prefixes)

@@ -4,18 +4,11 @@
 //
 // The names are therefore reserved: an application's own key of such a form is open to the token of the main key.
 import { decodeUtf8, utf8 } from '../bytes/text.ts'
-import { pinnedDatabaseOf, pinnedDatabases } from './pinned-database.ts'
+import { DATABASE_PREFIXES, FILL_LEASE_PREFIX, splitKey } from './database-of-key.ts'
 import { startsWith } from '../bytes/starts-with.ts'
 
-/** `getOrSet` stores the fill lease for a background load at `FILL_LEASE_PREFIX + key`. */
-export const FILL_LEASE_PREFIX: Uint8Array = utf8('\0fill:')
 /** The express-session store marks a session as ended by writing the session's key with this prefix added. */
 export const ENDED_SESSION_PREFIX: Uint8Array = utf8('ended/')
-/** The key prefixes that the Redis port uses for databases 1 to 31. */
-export const DATABASE_PREFIXES: readonly Uint8Array[] = [
-  ...Array.from({ length: 15 }, (_, at) => utf8(`\0db${at + 1}\0`)),
-  ...pinnedDatabases.map(({ prefix }) => prefix),
-]
 
 const COMPANION_PREFIXES = [...DATABASE_PREFIXES, FILL_LEASE_PREFIX, ENDED_SESSION_PREFIX]
 const SLASH = 0x2f
@@ -24,7 +17,7 @@ const KEYV_MARK = /\/(?:generation\/|apart\/(\d{1,4})\/)/
 /** A key that the Keyv adapter stores outside its usual `PREFIX:` key range (docs/internals/adapters.md, "Stored format"). */
 export interface KeyvCompanion {
   readonly type: 'generation' | 'apart'
-  /** The adapter's `prefix` option. */
+  /** The adapter's `prefix` option, after the prefix of its Redis database if it has one. */
   readonly prefix: string
   readonly namespace: string
   /** The key that the application passed to Keyv; empty if `type` is `generation`. */
@@ -32,11 +25,12 @@ export interface KeyvCompanion {
 }
 
 export function keyvCompanionOf(key: Uint8Array): KeyvCompanion | null {
-  // Skip keys that start with a zero byte. They belong to Redis databases or fill leases, and the rest of such a key is arbitrary.
-  const text = key[0] !== 0 && key.includes(SLASH) ? decodeUtf8(key) : null
+  const { head, name } = splitKey(key)
+  // A name that starts with a zero byte is internal, such as that of a fill lease, and the rest of it is arbitrary.
+  const text = name[0] !== 0 && name.includes(SLASH) ? decodeUtf8(name) : null
   const mark = text === null ? null : KEYV_MARK.exec(text)
   if (text === null || mark === null) return null
-  const prefix = text.slice(0, mark.index)
+  const prefix = Buffer.from(head).toString() + text.slice(0, mark.index)
   const rest = text.slice(mark.index + mark[0].length)
   if (mark[1] === undefined) return { type: 'generation', prefix, namespace: rest, name: '' }
   const length = Number(mark[1])
@@ -45,24 +39,19 @@ export function keyvCompanionOf(key: Uint8Array): KeyvCompanion | null {
 }
 
 /**
- * Returns the user's key that a companion key belongs to (its main key), or null if `key` is not a companion key.
+ * Returns the stored key that a companion key belongs to (its main key), or null if `key` is not a companion key.
  *
  * For a Keyv companion key, it returns the key prefix of the namespace instead. These keys belong to the whole namespace, because deleting
  * the generation key clears all of its entries.
  */
 export function mainKeyOf(key: Uint8Array): Uint8Array | null {
-  const head = COMPANION_PREFIXES.find((one) => startsWith(key, one))
-  if (head !== undefined) return key.subarray(head.length)
+  if (startsWith(key, FILL_LEASE_PREFIX)) return key.subarray(FILL_LEASE_PREFIX.length)
+  const { head, name } = splitKey(key)
+  if (startsWith(name, ENDED_SESSION_PREFIX))
+    return Buffer.concat([head, name.subarray(ENDED_SESSION_PREFIX.length)])
   const keyv = keyvCompanionOf(key)
   if (keyv === null) return null
   return utf8(keyv.namespace === '' ? `${keyv.prefix}:` : `${keyv.prefix}:${keyv.namespace}:`)
-}
-
-/** For the fill lease of a key in a pinned database, returns that key's own main key. Returns null for any other key. */
-export function leasedNameOf(key: Uint8Array): Uint8Array | null {
-  if (!startsWith(key, FILL_LEASE_PREFIX)) return null
-  const leased = key.subarray(FILL_LEASE_PREFIX.length)
-  return pinnedDatabaseOf(leased) === undefined ? null : mainKeyOf(leased)
 }
 
 /** Returns `prefix` and the prefixes of its keys' companion keys. Keyv's companion keys are left out, because no prefix describes them. */
@@ -76,7 +65,7 @@ export const withCompanionPrefixes = (prefix: Uint8Array): Uint8Array[] => [
  * companion keys.
  */
 export function mainPrefixOf(prefix: Uint8Array): Uint8Array | null {
-  const keyv = COMPANION_PREFIXES.some((one) => startsWith(prefix, one)) ? null : keyvCompanionOf(prefix)
+  const keyv = startsWith(splitKey(prefix).name, ENDED_SESSION_PREFIX) ? null : keyvCompanionOf(prefix)
   // The prefix may end in the middle of a namespace name: `keyv/generation/user` also matches the generation key of `users`.
   return keyv?.type === 'generation' ? utf8(`${keyv.prefix}:${keyv.namespace}`) : mainKeyOf(prefix)
 }

@@ -1,8 +1,16 @@
 // Splits a stored key into its store and its name. The stores are the cache, which is also database 0 of the cluster port, and the Redis
 // databases 1 to 31.
 import { utf8 } from '../bytes/text.ts'
-import { DATABASE_PREFIXES, FILL_LEASE_PREFIX } from './companion-keys.ts'
+import { pinnedDatabases } from './pinned-database.ts'
 import { hasAt } from '../bytes/starts-with.ts'
+
+/** `getOrSet` stores the fill lease for a background load at `FILL_LEASE_PREFIX + key`. */
+export const FILL_LEASE_PREFIX: Uint8Array = utf8('\0fill:')
+/** The key prefixes that the Redis port uses for databases 1 to 31. */
+export const DATABASE_PREFIXES: readonly Uint8Array[] = [
+  ...Array.from({ length: 15 }, (_, at) => utf8(`\0db${at + 1}\0`)),
+  ...pinnedDatabases.map(({ prefix }) => prefix),
+]
 
 const DATABASE_MARK = utf8('\0db')
 /** Database 0 has no keys that begin with the mark, up to this many digits and a zero byte. */
@@ -28,6 +36,19 @@ export function databaseOfKey(key: Uint8Array): number {
 /** Returns the length of the prefix that the key's Redis database adds, which is 0 for database 0. */
 export const databasePrefixBytes = (key: Uint8Array): number =>
   DATABASE_PREFIXES[databaseOfKey(key) - 1]?.length ?? 0
+
+/** Splits a stored key or prefix into the prefix of its database, which is empty for the cache, and its name. Both are views. */
+export function splitKey(key: Uint8Array): { readonly head: Uint8Array; readonly name: Uint8Array } {
+  const length = databasePrefixBytes(key)
+  return { head: key.subarray(0, length), name: key.subarray(length) }
+}
+
+/** Returns true if the stored key or its name begins with one of the prefixes. A user's prefix thus applies in every store. */
+export function isUnderPrefixes(key: Uint8Array | null, prefixes: readonly Uint8Array[]): boolean {
+  if (key === null) return false
+  const nameAt = databasePrefixBytes(key)
+  return prefixes.some((prefix) => hasAt(key, 0, prefix) || (nameAt > 0 && hasAt(key, nameAt, prefix)))
+}
 
 /** Returns the key as the users of its Redis database name it, and the key of a fill lease with that name in it. The result may be a view. */
 export function withoutDatabase(key: Uint8Array): Uint8Array {

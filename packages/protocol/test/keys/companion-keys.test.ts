@@ -1,13 +1,18 @@
 // Which key a companion key belongs to. Tokens rely on this, so a wrong answer gives a token the keys of another.
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { leasedNameOf, mainKeyOf, mainPrefixOf, quotedKey } from '../../src/index.ts'
+import { mainKeyOf, mainPrefixOf, quotedKey } from '../../src/index.ts'
 
 const textOf = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString()
 
 test.each([
-  ['\0db1\0user:1', 'user:1'],
-  ['\0db15\0user/generation/1', 'user/generation/1'],
+  ['\0db1\0user:1', null],
+  ['\0db15\0user/generation/1', '\0db15\0user:1:'],
+  ['\0db16\0{16}ended/session:1', '\0db16\0{16}session:1'],
+  ['\0db16\0{16}keyv/apart/1/a/key', '\0db16\0{16}keyv:a:'],
+  ['\0fill:\0db16\0{16}user:1', '\0db16\0{16}user:1'],
+  ['\0db16\0{16}\0fill:user:1', null],
+  ['\0fill:ended/user:1', 'ended/user:1'],
   ['\0fill:user:1', 'user:1'],
   ['ended/session:1', 'session:1'],
   ['keyv/generation/users', 'keyv:users:'],
@@ -22,15 +27,6 @@ test.each([
   expect(textOf(mainKeyOf(Buffer.from(key)))).toBe(main)
 })
 
-test.each([
-  ['\0fill:\0db16\0{16}user:1', 'user:1'],
-  ['\0db16\0{16}\0fill:user:1', null],
-  ['\0fill:ended/user:1', null],
-  ['\0fill:user:1', null],
-])('leasedNameOf maps the key %j to %j', (key, name) => {
-  expect(textOf(leasedNameOf(Buffer.from(key)))).toBe(name)
-})
-
 test("every key with a given prefix has a main key that starts with that prefix's main prefix", async () => {
   const word = fc.constantFrom(
     'a',
@@ -42,6 +38,7 @@ test("every key with a given prefix has a main key that starts with that prefix'
     '/apart/',
     'ended/',
     '\0db1',
+    '\0db1\0',
     '\0',
   )
   const text = fc.string({ unit: word, maxLength: 4 })

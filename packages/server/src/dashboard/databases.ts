@@ -1,14 +1,13 @@
 // Maps stored keys to the Redis databases that the key browser offers. Database 0 also holds the keys of native clients.
 import { DATABASES, prefixOf } from '@quorate/redis-commands'
-import { FILL_LEASE_PREFIX, isTagStateKey, startsWith } from '@quorate/protocol'
+import { databaseOfKey, FILL_LEASE_PREFIX, isTagStateKey, startsWith } from '@quorate/protocol'
 
 /** The key prefix of each database, by its number. */
 export const databasePrefixes: readonly Uint8Array[] = Array.from({ length: DATABASES }, (_, number) =>
   prefixOf(number),
 )
 
-export const databaseOf = (key: Uint8Array): number =>
-  key[0] === 0 ? databasePrefixes.findLastIndex((prefix) => startsWith(key, prefix)) : 0
+export const databaseOf = (key: Uint8Array): number => Math.max(0, databaseOfKey(key))
 
 export const isInternalKey = (key: Uint8Array): boolean =>
   startsWith(key, FILL_LEASE_PREFIX) || isTagStateKey(key)

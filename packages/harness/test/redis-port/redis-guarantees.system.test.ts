@@ -10,7 +10,7 @@ const server = await startWithClients()
 const { redis, other, cache } = server
 /** Shares its keys with `cache`. */
 const sharing = new Redis(server.clusterPort)
-beforeEach(async () => void (await sharing.flushall()))
+beforeEach(async () => void (await Promise.all([sharing.flushall(), redis.flushall()])))
 afterAll(() => (sharing.disconnect(), server.close()))
 
 /** Sends bytes as they are, and returns what is answered until the connection ends. */

@@ -8,7 +8,7 @@ const server = await startWithClients({ maxBytes: 268_435_456, clientsAt: 'clust
 const { redis } = server
 const queues = redis.duplicate({ port: server.port })
 
-beforeEach(async () => void (await redis.flushall()))
+beforeEach(async () => void (await Promise.all([redis.flushall(), queues.flushall()])))
 afterAll(async () => {
   queues.disconnect()
   await server.close()

@@ -143,6 +143,8 @@ export interface NodeStatus {
   readonly othersCalledMsAgo?: number | null
   /** Only for callers with the right `admin`. */
   readonly tokens?: {
+    /** Whether this node refuses clients without a token. Absent if the node's release does not report it. */
+    readonly required?: boolean
     /** How long this node has been recording token use. */
     readonly knownMs: number
     readonly used: readonly { readonly name: string; readonly usedMsAgo: number }[]

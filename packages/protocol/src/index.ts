@@ -195,7 +195,14 @@ export { defaultShards, PINNED_FRACTION, quotaOf, validateMaxBytes } from './map
 export type * from './operator/operation.ts'
 export * from './operator/cluster-plan.ts'
 export * from './operator/history.ts'
-export { type AccessToken, type Right, rights, tokenHash } from './operator/access-token.ts'
+export {
+  type AccessToken,
+  hasTokenForm,
+  type Right,
+  rights,
+  TOKEN_BYTES,
+  tokenHash,
+} from './operator/access-token.ts'
 export {
   defaultRedisSettings,
   type EvictionPolicy,

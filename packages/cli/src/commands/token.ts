@@ -3,11 +3,19 @@
 // In `token list`, `not in the last 2 h` means that the most recently started node has run for two hours, and no node has seen the token.
 // `unknown` means that a node is down, or does not know your token as `admin`.
 import type { ClusterView, Right } from '@quorate/client'
-import { escapeLine, humanDuration, type ListedNode, listNodes } from '@quorate/inspection'
+import {
+  type CallOptions,
+  escapeLine,
+  findOptionalTokens,
+  humanDuration,
+  type ListedNode,
+  listNodes,
+} from '@quorate/inspection'
 import { rights } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
+import { FIRST_TIMEOUT_MS } from '../backup/redis-settings.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
-import type { AddCommand, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
@@ -58,12 +66,13 @@ export const addToken: AddCommand = (program, context, finish) => {
     )
     .action(async (name: string, options: CreateOptions) => {
       finish(
-        await withCache(context, options, async ({ admin }, call) => {
+        await withCache(context, options, async (cache, call) => {
           const { rights: given, prefix: prefixes = [] } = options
-          const secret = await admin.createToken(name, { rights: given, prefixes }, call)
+          const secret = await cache.admin.createToken(name, { rights: given, prefixes }, call)
           const record = { name, secret, rights: given, prefixes }
           /** @json token create */
           await printOne(context, options, { record, table: `${secret}\n`, name })
+          await warnOfOptionalTokens(context, cache, call)
           return exitCodes.done
         }),
       )
@@ -87,6 +96,15 @@ export const addToken: AddCommand = (program, context, finish) => {
     .action(async (names: readonly string[], options: ClientOptions & ConfirmOptions) => {
       finish(await revoke(context, options, names))
     })
+}
+
+/** The token exists already, so a node that does not answer must neither fail the command nor delay it for long. */
+async function warnOfOptionalTokens(context: CliContext, cache: CliCache, call: CallOptions): Promise<void> {
+  const reports = await cache
+    .status({ ...call, timeout: Math.min(FIRST_TIMEOUT_MS, call.timeout) })
+    .catch(() => [])
+  for (const finding of findOptionalTokens(listNodes(reports)))
+    context.err(`warning: ${finding.what}, so ${finding.means}; ${finding.do}\n`)
 }
 
 /** @json token revoke */

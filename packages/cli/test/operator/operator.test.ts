@@ -380,6 +380,18 @@ test('token create accepts --yes like the other commands that change the cluster
   expect(await terminal.type(...words)).toMatchObject({ code: 0, out: 'secret\n' })
 })
 
+test.each([
+  [false, expect.stringMatching(/^warning: .* n1 does not require one, .* --tokens/) as string],
+  [true, ''],
+])('token create warns only of a node that does not require tokens (required: %s)', async (required, err) => {
+  terminal.cache.reports = [answered({ ...nodeStatus('n1', []), tokens: { required, knownMs: 0, used: [] } })]
+  expect(await terminal.type('token', 'create', 'web', '--rights', 'read')).toEqual({
+    code: 0,
+    out: 'secret\n',
+    err,
+  })
+})
+
 test('token list shows when each token was last used, or for how long the nodes have not seen it', async () => {
   const { cache } = terminal
   cache.admin.current = {

@@ -5,6 +5,7 @@ import {
   type Operation,
   type PlanChange,
   QuorateError,
+  TOKEN_BYTES,
   tokenHash,
 } from '@quorate/protocol'
 import type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '../api/admin.ts'
@@ -18,9 +19,6 @@ import { SETTLED_POLL_MS, SETTLED_SILENCE_MS } from '../limits.ts'
 import { countKeys } from '../scan/key-scan.ts'
 import { type AdminContext, AdminRpcClient } from './admin-rpc-client.ts'
 import { requireEmptyDatabases } from './empty-databases.ts'
-
-/** The length of a token's random secret. It matches the length of the hash, which is too long to brute-force. */
-const TOKEN_BYTES = 32
 
 const VIEW = { do: 'view', onlyLooks: true } as const
 

@@ -37,6 +37,7 @@ import {
   unservedShards,
 } from './shard-checks.ts'
 import { interruptedLinks, repeatedElections } from './stability-checks.ts'
+import { optionalTokens } from './token-checks.ts'
 import { sharedFailureDomains } from './failure-domain-checks.ts'
 
 /**
@@ -88,6 +89,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'certificates are believed': invalidCertificates,
   /** A certificate that expires within three weeks, or a CA within three months. */
   'certificates hold': expiringCertificates,
+  /** A node without `--tokens` in a cluster that has tokens. */
+  'tokens are required': optionalTokens,
   /** A stopped or quarantined replica, or a voter that needs space or a snapshot. */
   'replicas are sound': (info) => [
     ...failingReplicas(info),

@@ -356,6 +356,8 @@ test.each(Object.keys(checks))(
       'addresses are distinct',
       // Its cases are in port-checks.test.ts.
       'Redis port is open',
+      // Its cases are in token-checks.test.ts.
+      'tokens are required',
     ]).toContain(check)
     expect(checks[check]?.(infoWith())).toEqual([])
   },
@@ -429,14 +431,14 @@ describe('the doctor command', () => {
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({
       code: 0,
-      out: 'cache: 0 B, no limit\nthe cluster survives the failure of 1 node\nnothing is wrong: 40 checks\n',
+      out: 'cache: 0 B, no limit\nthe cluster survives the failure of 1 node\nnothing is wrong: 41 checks\n',
       err: '',
     })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\ncache: .*\nthe cluster survives .*\nnothing is wrong: 40 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\ncache: .*\nthe cluster survives .*\nnothing is wrong: 41 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

@@ -381,6 +381,7 @@ export const withoutScenario: Readonly<Record<string, string>> = {
     "the repair is a limit of the node's container, and nodes in memory have no process of their own",
   'certificates are believed': NEEDS_AUTHORITY,
   'certificates hold': NEEDS_AUTHORITY,
+  'tokens are required': 'the repair begins in the applications, which must all get their tokens',
   'one version': 'nodes in memory all run the same build',
   'Redis port is open':
     'only an earlier release creates such a cluster; old-redis-keys.system.test.ts follows the advice',

@@ -1,7 +1,14 @@
 // Authenticates clients. Depending on the options, admits either all clients or only clients with a token listed in the cluster's plan.
 import { createHmac } from 'node:crypto'
 import type { PlanRecord } from '@quorate/cluster'
-import { type ErrorCode, type Right, rights, tokenHash, withCompanionPrefixes } from '@quorate/protocol'
+import {
+  type ErrorCode,
+  hasTokenForm,
+  type Right,
+  rights,
+  tokenHash,
+  withCompanionPrefixes,
+} from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import type { Caller } from './caller.ts'
 import { isLocalConnection } from './local-connection.ts'
@@ -62,7 +69,10 @@ export class AccessControl {
     const { isRequired, allowAdmin } = this.#options
     const known = token === undefined ? undefined : this.#callerByToken(token)
     if (known !== undefined) return known
-    if (!isRequired) return allowAdmin || isLocalConnection(from) ? anonymousAdmin : anonymous
+    // A node that requires no tokens ignores a password that a client has kept from its Redis server. It must not ignore a revoked token,
+    // whose holder would gain the rights of a client without a token. The plan forgets revoked tokens, so only the form tells them apart.
+    if (!isRequired && (token === undefined || !hasTokenForm(token)))
+      return allowAdmin || isLocalConnection(from) ? anonymousAdmin : anonymous
     if (token === undefined)
       return { code: 'NOT_ALLOWED', message: 'this cluster does not accept connections without a token' }
     // A node that has just started may not have received the current plan yet, so the token may still be valid.

@@ -56,9 +56,28 @@ describe('without --tokens', () => {
       open.callerOf({ remote: here }),
     )
     expect(rightsOf(accessWith({ isRequired: false, allowAdmin: true }), elsewhere)).toBe('read,write,admin')
-    // A client already has a token, but the nodes do not require one yet.
-    expect(rightsOf(open, elsewhere, 'revoked')).toBe('read,write')
   })
+
+  const secret = Buffer.alloc(32, 251).toString('base64url')
+
+  it('without --tokens, a revoked token is refused, even if it was the last one', () => {
+    expect(rightsOf(accessWith({ isRequired: false }, [secret]), here, secret)).toBe('read')
+    const revoked = accessWith({ isRequired: false }, [])
+    expect(rightsOf(revoked, here, secret)).toBe('NOT_ALLOWED')
+    expect(revoked.admits(secret, 'write', { record: () => undefined })).toBe(false)
+    expect(revoked.readablePrefixes(secret)).toEqual([])
+  })
+
+  it('without --tokens, a node that has no plan yet asks the holder of a token to try again', () => {
+    expect(rightsOf(accessWith({ isRequired: false }, null), here, secret)).toBe('NO_LEADER')
+  })
+
+  it.each(['', 'hunter2', 'ab'.repeat(32), Buffer.alloc(32, 251).toString('base64'), `${secret}A`])(
+    'without --tokens, the password "%s" is ignored, because it does not have the form of a token',
+    (password) => {
+      expect(rightsOf(accessWith({ isRequired: false }), elsewhere, password)).toBe('read,write')
+    },
+  )
 })
 
 describe('with --tokens', () => {

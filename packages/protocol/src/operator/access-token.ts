@@ -16,6 +16,15 @@ export interface AccessToken {
   readonly prefixes: readonly string[]
 }
 
+/** The length of a token's random secret. It matches the length of the hash, which is too long to brute-force. */
+export const TOKEN_BYTES = 32
+
+/** Returns whether a secret has the form that Quorate gives its tokens: `TOKEN_BYTES` bytes in base64url. */
+export function hasTokenForm(secret: string): boolean {
+  const bytes = Buffer.from(secret, 'base64url')
+  return bytes.length === TOKEN_BYTES && bytes.toString('base64url') === secret
+}
+
 /** Computes `AccessToken.hash` for a secret. */
 export const tokenHash = (secret: string): string => createHash('sha256').update(secret).digest('hex')
 

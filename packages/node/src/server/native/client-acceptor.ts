@@ -8,6 +8,7 @@ import { MapFrames } from './map-frames.ts'
 import { MapPushes } from './map-pushes.ts'
 import { RequestBudget } from './request-budget.ts'
 import type { TokenUses } from '../../access/token-uses.ts'
+import type { NodeStatus } from '../../status.ts'
 import type { ClientReport } from '../../status.ts'
 
 /** Maximum number of concurrent client connections. Further connections are refused as OVERLOADED. */
@@ -107,11 +108,11 @@ export class ClientAcceptor {
   }
 
   /** Reports when these tokens were last used. Uses by disconnected clients were already recorded at disconnect. */
-  tokenReport(tokens: readonly { readonly name: string }[]): ReturnType<TokenUses['report']> {
-    const { tokenUses } = this.#deps
+  tokenReport(tokens: readonly { readonly name: string }[]): NodeStatus['tokens'] {
+    const { access, tokenUses } = this.#deps
     for (const client of this.#clients) client.recordTokenUse(tokenUses)
     tokenUses.retain(new Set(tokens.map(({ name }) => name)))
-    return tokenUses.report()
+    return { required: access.requiresToken, ...tokenUses.report() }
   }
 
   /** Called when the plan changes, because its tokens may have changed. */

@@ -99,7 +99,7 @@ export interface ClientConnectionDeps extends LargeTransfersDeps, LockRequestsDe
   readonly overloads: OverloadCounts
   /** Shared by all connections of this node. */
   readonly frames: MapFrames
-  readonly access: Pick<AccessControl, 'callerOf'>
+  readonly access: Pick<AccessControl, 'callerOf' | 'requiresToken'>
   readonly hot: Pick<HotKeySampler, 'counts'>
   readonly fairQueuing: Pick<FairQueuing, 'open' | 'meters'>
   /** Executes a membership change. Resolves with the change's id, or rejects with the reason. Null if clients may not request changes. */

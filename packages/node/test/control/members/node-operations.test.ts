@@ -187,6 +187,7 @@ describe('an operation', () => {
       { name: 'web', usedMsAgo: expect.closeTo(0, -2) },
       { name: 'part', usedMsAgo: expect.closeTo(5_000, -2) },
     ])
+    expect(tokens?.required).toBe(false)
     expect(tokens?.knownMs).toBeGreaterThanOrEqual(5_000)
     expect(node.clients().at(-1)).toMatchObject({ token: null, underWay: 0, done: 0 })
   })

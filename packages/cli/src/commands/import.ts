@@ -36,7 +36,7 @@ import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { type FileCodec, codecNames } from '../files/stored-value.ts'
 import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
 import { Warnings } from '../files/warnings.ts'
-import { databaseNamed } from '../keys/database-option.ts'
+import { databaseNamed, keyNamesOf } from '../keys/database-option.ts'
 import { examples } from '../usage/help.ts'
 import { formatCounts, perSecond } from '../operator/sizes.ts'
 import { printOne } from '../terminal/output.ts'
@@ -153,7 +153,7 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
     // A failed export can leave an empty pipe or an empty redirected file, and importing that must not appear to succeed.
     if (file.bytes === 0)
       throw new UsageError(`${name === '-' ? 'standard input' : name} is empty: nothing was done`)
-    const refusals = new RefusalReporter(context, options.output)
+    const refusals = new RefusalReporter(context, options.output, keyNamesOf(options).nameOf)
     const deps = {
       file: options.db === undefined ? file : withKeyPrefix(file, databaseNamed(options.db).prefix),
       select: selectionOf(options),

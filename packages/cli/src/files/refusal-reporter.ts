@@ -2,6 +2,7 @@
 import { displayKey, escapeLine, toJson } from '@quorate/inspection'
 import type { Outcome } from '@quorate/protocol'
 import type { CliContext } from '../context.ts'
+import type { KeyNames } from '../keys/database-option.ts'
 import type { OutputFormat } from '../terminal/output.ts'
 
 export interface RefusedLine {
@@ -24,10 +25,17 @@ const KEPT_MAX = 100
 export class RefusalReporter {
   readonly #context: Pick<CliContext, 'err' | 'screen'>
   readonly #output: OutputFormat
+  readonly #nameOf: KeyNames['nameOf']
   readonly #kept: RefusedLine[] = []
   #count = 0
 
-  constructor(context: Pick<CliContext, 'err' | 'screen'>, output: OutputFormat) {
+  /** `nameOf` turns the keys that `add` gets into the names that the user knows. */
+  constructor(
+    context: Pick<CliContext, 'err' | 'screen'>,
+    output: OutputFormat,
+    nameOf: KeyNames['nameOf'] = (key) => key,
+  ) {
+    this.#nameOf = nameOf
     this.#context = context
     this.#output = output
   }
@@ -37,7 +45,7 @@ export class RefusalReporter {
   }
 
   add(line: number | null, key: Uint8Array | null, reason: string, outcome: Outcome = 'not-done'): void {
-    const refusal = { line, key: key === null ? null : displayKey(key), reason, outcome }
+    const refusal = { line, key: key === null ? null : displayKey(this.#nameOf(key)), reason, outcome }
     this.#count += 1
     if (this.#count <= KEPT_MAX) this.#kept.push(refusal)
     if (!this.#context.screen.errIsTerminal) this.#print(refusal)

@@ -100,3 +100,11 @@ test("without --db, del --prefix '' spares the Redis databases", async () => {
   expect((await terminal.type('del', '--prefix', '', '--yes')).out).toBe('deleted 1\n')
   expect([...terminal.cache.entries.keys()]).toEqual([stored[1], stored[16], stored[17]])
 })
+
+test('import --db names a refused key as the file does', async () => {
+  const file = '{"key":"good","value":1}\n{"key":"bad","value":1,"ttl":"soon"}\n'
+  const { code, err } = await imported(openStored(), file, '--db', '5')
+  expect([code, err]).toEqual([1, expect.stringMatching(/^line 2, key bad: /m)])
+  const { out } = await imported(openStored(), file, '--db', '5', '-o', 'json')
+  expect(JSON.parse(out)).toMatchObject({ refusals: [{ line: 2, key: 'bad' }] })
+})

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { portOf } from '../../src/real/store/redis.ts'
@@ -46,4 +47,26 @@ it('every node shows a full database, also one that does not host it', async () 
   // The node isolates itself only after several seconds, so its earlier answers have expired by then.
   await vi.waitFor(async () => expect(await other.info('replication')).toContain('role:slave'), 30_000)
   expect(await other.info('memory')).toMatch(/^used_memory:8\d{6}\r$/m)
+})
+
+it('an open connection follows a changed size limit', async () => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-memory-'))
+  const cluster = await startWithRedisPorts({ nodes: 1, shards: 1, directory }, { 'max-bytes': 2 ** 30 })
+  onTestFinished(async () => {
+    await cluster.kill()
+    rmSync(directory, { recursive: true, force: true })
+  })
+  const client = new Redis(portOf(cluster.machines[0], 'redis')).on('error', () => {})
+  onTestFinished(() => client.disconnect())
+  const cache = await connect(cluster.endpoints, { timeout: 30_000 })
+  onTestFinished(() => cache.close())
+  await client.set('small', 1)
+
+  for (const maxBytes of [2 ** 31, 0, MAX_BYTES]) {
+    await cache.admin.apply({ maxBytes })
+    await expect
+      .poll(() => client.config('GET', 'maxmemory'), { timeout: 10_000 })
+      .toEqual(['maxmemory', String(maxBytes / 2)])
+    expect(await client.info('memory')).toContain(`\r\nmaxmemory:${maxBytes / 2}\r\n`)
+  }
 })

@@ -29,7 +29,7 @@ export class RedisPorts {
     },
     reachesLeader: () => this.#deps !== null && reachesLeader(this.#deps),
     members: () => (this.#deps === null ? [] : membersOf(this.#deps)),
-    shardMap: () => this.#deps?.map.map ?? null,
+    shardMap: () => this.#deps?.map.withCurrentLimit ?? null,
     clockAheadMs: () => this.#deps?.peerHealth.clockAheadMs() ?? null,
     refusalOf: (token) => {
       const found = this.#access.callerOf({ remote: '', token })

@@ -38,7 +38,7 @@ export interface ClusterContact {
   reachesLeader(): boolean
   /** Returns each member once, or none until the node has started. */
   members(): readonly ClusterMember[]
-  /** Returns the node's shard map, or null until it has one. */
+  /** Returns the node's shard map, or null until it has one. Unlike in a client's map, `bytesMax` follows changes of the limit. */
   shardMap(): ShardMap | null
   /** Returns how far the node's wall clock is ahead of the majority's in ms, or null while no majority reports. */
   clockAheadMs(): number | null

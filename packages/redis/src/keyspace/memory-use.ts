@@ -25,8 +25,10 @@ export const memoryMeasureOf = (context: Context): MemoryMeasure =>
 const NATIVE_QUOTA_BYTES_MIN = 33_554_432
 
 /** A leader charges a native write its whole size, even for an overwrite, so it would evict needlessly from a small database. */
-export function allowsNativeSets({ cache }: Context): boolean {
-  const quota = (cache.shardMap?.().bytesMax ?? 0) * PINNED_DATABASE_FRACTION
+export function allowsNativeSets({ cache, server }: Context): boolean {
+  // This runs for every call, and `topology` would check each node's health first.
+  const map = server.shardMap?.() ?? cache.shardMap?.()
+  const quota = (map?.bytesMax ?? 0) * PINNED_DATABASE_FRACTION
   return quota === 0 || quota >= NATIVE_QUOTA_BYTES_MIN
 }
 

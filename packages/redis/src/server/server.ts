@@ -125,7 +125,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       hotKeyCounts: options.hotKeyCounts,
       countReads: options.countReads,
       port: (server.address() as AddressInfo).port,
-      connectionsMax: options.connectionsMax ?? (() => Infinity),
+      ...limitsOf(options),
       policyOf,
       // A cluster client asks every node, and would see each connection several times.
       clients: (query: ClientQuery) =>
@@ -178,6 +178,14 @@ const alone: ClusterContact = {
   shardMap: () => null,
   clockAheadMs: () => 0,
 }
+
+const limitsOf = ({
+  connectionsMax = () => Infinity,
+  contact = alone,
+}: RedisServerOptions): Pick<ServerInfo, 'connectionsMax' | 'shardMap'> => ({
+  connectionsMax,
+  shardMap: () => contact.shardMap(),
+})
 
 /** Tells the connections of each stall of the process, until the returned function is called. */
 function watchStalls(

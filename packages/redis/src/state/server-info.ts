@@ -1,6 +1,6 @@
 // Information about a Redis port and its node, for the introspection commands that tools send.
 import type { CommandSettings } from '@quorate/redis-commands'
-import type { EvictionPolicy, PortReadCounter, TopicKind } from '@quorate/protocol'
+import type { EvictionPolicy, PortReadCounter, TopicKind, ShardMap } from '@quorate/protocol'
 import type { PortReply, RespVersion } from '../protocol/reply.ts'
 import type { CommandStats } from './command-stats.ts'
 import type { SlowLogView } from './slow-log.ts'
@@ -134,6 +134,8 @@ export interface ServerInfo {
   readonly peakOf: (bytes: number, measure: MemoryMeasure) => number
   /** Returns the eviction policy of one of the stored databases 16 to 31. */
   readonly policyOf: (database: number) => EvictionPolicy
+  /** Returns the node's own map, which has the current size limit, or null if there is none yet. */
+  readonly shardMap?: () => ShardMap | null
   /** The master names that clients may look up on this port to get a server address, as with Redis Sentinel. */
   readonly masters: readonly string[]
 }

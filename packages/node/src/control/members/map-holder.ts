@@ -26,6 +26,8 @@ export interface MapHolderDeps extends StateFileDeps {
 /** Holds the newest map seen. Invariant: the epoch never goes back, and the cluster never changes. */
 export class MapHolder {
   #map: ShardMap | null = null
+  /** The last result of `withCurrentLimit`, or null if the map has changed since. */
+  #limited: ShardMap | null = null
   readonly #file: StateFile
   readonly #changed: ((map: ShardMap) => void)[] = []
   /** The node of each replica, by group and incarnation. Indexed because every message needs this lookup. */
@@ -46,6 +48,13 @@ export class MapHolder {
   /** The size limit for the entries of all shards together, or 0 for no limit. */
   get bytesMax(): number {
     return this.#plan.record.plan.maxBytes ?? this.#map?.bytesMax ?? 0
+  }
+
+  /** The map with the plan's size limit, because `map` keeps the limit of the bootstrap. It stays the same object until either changes. */
+  get withCurrentLimit(): ShardMap | null {
+    const { bytesMax } = this
+    if (this.#map !== null && this.#limited?.bytesMax !== bytesMax) this.#limited = { ...this.#map, bytesMax }
+    return this.#limited
   }
 
   get epoch(): number {
@@ -115,6 +124,7 @@ export class MapHolder {
 
   #set(map: ShardMap): void {
     this.#map = map
+    this.#limited = null
     this.#nodes = new Map(map.nodes.map((node) => [node.dirId, node]))
     this.#changes = new Map(
       map.groups.flatMap(({ group, change }) => (change === null ? [] : [[group, change] as const])),

@@ -59,11 +59,7 @@ export function restoredSelectionOf(flags: SelectionFlags): Selection {
   return (entry) => {
     const skipReason = named(entry)
     if (skipReason !== null) return skipReason
-    if (
-      hasSessionPrefix(entry.key) ||
-      (entry.expiresAt > 0 && isSession(entry.key, entry.value.subarray(1), true))
-    )
-      return 'sessions'
+    if (isSession(entry.key, entry.value.subarray(1), entry.expiresAt > 0)) return 'sessions'
     // Locks taken with `SET NX PX` are restored and left to expire, because they are indistinguishable from application markers that must
     // not be lost.
     return isSavedLock(entry) ? 'locks' : null
@@ -112,8 +108,8 @@ const SESSION_HEAD_BYTES = 256
 const COOKIE_FIELD = Buffer.from('originalMaxAge')
 
 /**
- * Returns whether a session store wrote this entry. The prefix alone does not decide, because the rows of an import may be named
- * `session:1` for other reasons. `value` has no type tag.
+ * Returns whether a session store wrote this entry. The prefix alone does not decide, because an application may name its own
+ * entries `session:1`. `value` has no type tag.
  */
 export function isSession(key: Uint8Array, value: Uint8Array | number, isExpiring: boolean): boolean {
   if (startsWith(splitKey(key).name, ENDED_DEFAULT_SESSION)) return isExpiring

@@ -199,7 +199,7 @@ test('a backup has a consistent snapshot of each shard while clients write, slot
 test('a restore keeps existing keys, brings back deleted keys, and never makes an old version valid again', async () => {
   const lock = await cache.set('lock:1', 'mine', { evict: false, ttl: 600_000 })
   const held = await cache.lock('held')
-  await cache.set('session:1', 'signed in', { ttl: 600_000 })
+  await cache.set('session:1', { cookie: { originalMaxAge: null } }, { ttl: 600_000 })
   await cache.set('short', 'x', { ttl: 1_500 })
   await cache.set('gone', 'before', { ttl: 600_000, evict: true })
   await cache.set('changed', 'before')

@@ -33,13 +33,14 @@ const entry = (key: string, fields: Partial<CopiedEntry> = {}): CopiedEntry => (
 describe('selection of entries', () => {
   const claim = encodeLockValue({ id: 'ab'.repeat(16), ttl: 1_000, holder: '' })
   const lock = entry('lock', { pinned: true, value: Uint8Array.of(0, ...claim) })
+  const session = { value: Buffer.from('\0{"cookie":{"originalMaxAge":null}}') }
   const entries = [
     entry('a'),
     entry('ab'),
-    entry('session:1'),
-    entry('ended/session:1'),
-    entry('sess:1'),
-    entry('\0db2\0sess:1'),
+    entry('session:1', session),
+    entry('ended/session:1', { expiresAt: 5 }),
+    entry('sess:1', session),
+    entry('\0db2\0sess:1', session),
     lock,
   ]
   const taken = (select: ReturnType<typeof restoredSelectionOf>) =>
@@ -60,6 +61,14 @@ describe('selection of entries', () => {
     expect(taken(restoredSelectionOf({ prefix: ['lock'] }))).toEqual(['lock'])
     expect(taken(restoredSelectionOf({ prefix: [''] }))).toHaveLength(entries.length)
   })
+
+  test.each(['session:42', 'sess:42', '\0db16\0{16}session:42'])(
+    "a restore does not mistake an application's own entry %j for a session",
+    (key) => {
+      for (const expiresAt of [0, 5])
+        expect(restoredSelectionOf({})(entry(key, { value: Buffer.from('\0room A'), expiresAt }))).toBeNull()
+    },
+  )
 
   test('a restore does not mistake other pinned entries, such as counters and receipts, for locks', () => {
     expect(restoredSelectionOf({})(entry('count', { pinned: true }))).toBeNull()

@@ -104,15 +104,13 @@ async function exportTo(
   const table = formatCounts([
     [entries, `written to ${where}: ${humanBytes(bytes)} in ${humanDuration(ms)}, ${rate()}`],
     [locks, `left out: ${locks === 1 ? 'a lock' : 'locks'}`],
-    [
-      collections,
-      `left out: ${collections === 1 ? 'a Redis collection' : 'Redis collections'}; use quorate backup`,
-    ],
+    [collections, `left out: ${collections === 1 ? 'a Redis collection' : 'Redis collections'}`],
     [leftOut, 'left out by --except, or as the state of tags'],
     [refused, 'refused; use --format jsonl to export every entry'],
   ])
   if (entries === 0 && options.prefix?.some((text) => text.includes('*')) === true)
     context.err('hint: --prefix takes a literal prefix, not a pattern\n')
+  if (collections > 0) context.err(collectionsMessage(collections))
   // If the export goes to standard output, print the summary to standard error.
   await printOne(file === '-' ? { ...context, out: context.err } : context, options, {
     record: {
@@ -125,8 +123,12 @@ async function exportTo(
     table,
     name: file,
   })
-  return refused === 0 ? exitCodes.done : exitCodes.failed
+  return refused + collections === 0 ? exitCodes.done : exitCodes.failed
 }
+
+const collectionsMessage = (count: number): string =>
+  `error: the export lacks ${pluralize(count, 'Redis collection')}\n` +
+  'hint: "quorate backup" saves collections too; to export only the other entries, name the collections with --except\n'
 
 /** Escapes the output on a terminal, which would otherwise interpret escape sequences in CSV cells. */
 function standardOutput(context: CliContext): BackupSink {

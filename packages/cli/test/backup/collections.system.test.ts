@@ -376,7 +376,7 @@ test('clients can neither read nor change pages and owner records', async () => 
   }
 })
 
-test('get fails on a collection, scan and watch describe it, and export and import skip it', async () => {
+test('get, export and import fail on a collection, and scan and watch describe it', async () => {
   await restore(collection('key', 1, 2))
   expect(await typed('get', 'key')).toMatchObject({
     code: 1,
@@ -387,7 +387,12 @@ test('get fails on a collection, scan and watch describe it, and export and impo
       '"value":{"quorateCollection":"list","length":2}',
     )
   const lines = path.join(directory, 'entries.jsonl')
-  expect((await typed('export', lines)).out).toMatch(/0 +written.*\n *1 +left out: a Redis collection/)
+  expect(await typed('export', lines)).toMatchObject({
+    code: 1,
+    out: expect.stringMatching(/0 +written.*\n *1 +left out: a Redis collection/) as string,
+    err: expect.stringMatching(/lacks 1 Redis collection\n.*quorate backup.*--except/) as string,
+  })
+  expect(await typed('export', lines, '--force', '--except', 'key')).toMatchObject({ code: 0, err: '' })
   writeFileSync(lines, (await typed('scan', '-o', 'jsonl')).out)
   expect((await typed('import', lines, '--replace')).err).toContain('only describes a Redis collection')
   const base64 = Buffer.from((await cache.get<Uint8Array>('key')) ?? []).toString('base64')

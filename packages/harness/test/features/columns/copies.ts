@@ -17,7 +17,14 @@ function copy([save, load, name]: Commands, filter?: '--prefix' | '--except'): C
       await source.cache.set('in no row', 1)
       const flags = filter === undefined ? [] : scenario.rows.flatMap(({ prefix }) => [filter, prefix])
       // Both commands must let a row through for `--prefix`. For `--except`, the first one would leave the second one nothing to do.
-      await source.quorate(save, scenario.file(name), ...(filter === '--prefix' ? flags : []))
+      const saved = source.quorate(save, scenario.file(name), ...(filter === '--prefix' ? flags : []))
+      // An export that lacks collections fails, but its file holds all other entries.
+      if (save === 'export' && scenario.rows.some((row) => row.name.endsWith(', collections')))
+        await expect(saved).rejects.toMatchObject({
+          code: 1,
+          stderr: expect.stringContaining('Redis collection'),
+        })
+      else await saved
       await target.quorate(load, scenario.file(name), ...flags)
       expect(await target.cache.get('in no row')).toBe(filter === '--prefix' ? undefined : 1)
       return () => target

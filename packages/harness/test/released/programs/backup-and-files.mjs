@@ -110,7 +110,7 @@ expectShape(await answerOf(['del', `${prefix}tea`, `${prefix}milk`, `${prefix}no
 })
 expectShape(await answerOf(['del', '--prefix', prefix, '--yes']), { deleted: true, count: 4 })
 
-// A backup holds a collection, and an export counts it. Files with tabs come in three dialects.
+// A backup holds a collection, and an export counts it and fails. Files with tabs come in three dialects.
 const redis = new Redis(`redis://${address('redis')}/3`)
 const members = Array.from({ length: 300 }, (_, index) => `${index}`.padStart(30, '.'))
 await redis.rpush('ops:list', members)
@@ -119,7 +119,7 @@ writeFileSync(at('copy.csv'), 'key\tvalue\texpiresAt\nimported:copy\tone\\ttwo\t
 writeFileSync(at('plain.csv'), 'key\tvalue\nimported:plain\t"5" disk\n')
 writeFileSync(at('quoted.csv'), 'key\tvalue\nimported:quoted\t"one\ttwo"\n')
 const [counted] = await Promise.all([
-  answerOf(['export', at('entries.jsonl'), '--prefix', 'ops:']),
+  answerOf(['export', at('entries.jsonl'), '--prefix', 'ops:'], 1),
   answerOf(['backup', at('list.bak'), '--prefix', 'ops:list']),
   answerOf(['import', at('copy.csv'), '--backslash-escapes', '--time-zone', 'UTC']),
   answerOf(['import', at('plain.csv'), '--no-quotes']),

@@ -1,6 +1,6 @@
 // Implements a keyspace's `clear` (docs/guide/client.md, "Clearing a keyspace").
 //
-// It also deletes and counts rate limits, invalidated entries and the entries of longer prefixes. Only a keyspace has `clear`, and its
+// It also deletes rate limits, invalidated entries and the entries of longer prefixes. Only a keyspace has `clear`, and its
 // prefix is never empty.
 import {
   deletePrefix,

@@ -7,7 +7,7 @@ import { ANY, eachKey, either, emit, numberOf, refuse, step, wait } from './exec
 import { LARGE, LOCK, PREFIXED_KEYS, KEYS, RATE_LIMIT } from './program.ts'
 import type { Call, Change, Options, Span, TransactionCall, UserFunction, Value } from './program.ts'
 import { dryRun, historyOf, isTagged, loadsOf, noteLoads, now, stored, tagsAt, write } from './state.ts'
-import { type Effect, type Entry, type Found, type Tag, unchecked } from './state.ts'
+import { type Effect, type Entry, type Found, isInWindow, type Tag, unchecked } from './state.ts'
 import type { Surroundings } from './surroundings.ts'
 
 const READS = new Set(['get', 'getEntry', 'has', 'getMany'])
@@ -337,18 +337,18 @@ export class ClientModel {
 
   /** Returns the key's value if that has replaced the loader's. */
   #load(key: string): Value | undefined {
-    step([], () => {
+    const replacesStale = step([], () => {
       if (this.#cached(key) && !loadsOf(key).hadFutile) wait()
       // An entry that no stale window protects, such as one without the call's tags, may go when the load begins.
       const hasWindow = stored(key)?.windowMs && this.#freshness(stored(key)?.tagging?.tags ?? []) === 'fresh'
       const isKept = this.#cached(key, Infinity) && (this.#windowMs > 0 || hasWindow)
       if (stored(key) && !isKept && either()) write(key, undefined)
-      this.#beginLoad(key)
+      return this.#beginLoad(key) && isInWindow(stored(key))
     })
     const tags = this.#runLoader()
     // If the loader has found nothing, the call does not wait for the old value's deletion.
     if (this.#fn.returns === undefined && !this.#fn.throws) emit('resolved')
-    return this.#endLoad(key, tags)
+    return this.#endLoad(key, tags, replacesStale)
   }
 
   #serveAndReload(key: string, stale: Entry): void {
@@ -358,13 +358,13 @@ export class ClientModel {
       const isLeftToOthers = (running.length > 0 || hadFutile) && either()
       return stored(key)?.version === stale.version && !isLeftToOthers && this.#beginLoad(key)
     })
-    if (reloads) this.#endLoad(key, this.#runLoader())
+    if (reloads) this.#endLoad(key, this.#runLoader(), true)
   }
 
   /** One loader of a key runs at a time. Once a load has stored nothing, others may run beside it, and need not store their values. */
   #beginLoad(key: string): true {
     const { running, hadFutile } = loadsOf(key)
-    if (running.length > 0 && !hadFutile && !this.#around.hasOtherStaleWindow()) wait()
+    if (running.length > 0 && !hadFutile && !(stored(key) && this.#around.hasOtherStaleWindow())) wait()
     if (!hadFutile || either()) noteLoads(key, { running: [...running, this.#call.from], wasBusy: true })
     return true
   }
@@ -384,16 +384,14 @@ export class ClientModel {
   }
 
   /** Stores the value, unless the key was written or deleted during the load. Unless the loader has failed, the old value goes. */
-  #store(key: string, tags: Tag[]): unknown {
+  #store(key: string, tags: Tag[], replacesStale: boolean): unknown {
     const { returns: value, throws, setTtl: ttl = this.#options.ttl ?? Infinity } = this.#fn
     const [{ running }, windowMs] = [loadsOf(key), this.#windowMs]
     const mayWrite = running.includes(this.#call.from) && !throws && !(this.#around.mayBeAborted && either())
     noteLoads(key, { running: running.filter((load) => load !== this.#call.from) })
     const tagging = tags[0] && { ...tags[0], scope: this.#options.tagScope, tags, allowsStale: windowMs > 0 }
     // A value may go unstored if the stale one that it was to replace has ended during the load.
-    const old = stored(key)
-    if (old?.windowMs && now() >= old.deadline + old.windowMs && either())
-      return noteLoads(key, { hadFutile: true })
+    if (replacesStale && !isInWindow(stored(key)) && either()) return noteLoads(key, { hadFutile: true })
     if (mayWrite && value !== undefined && ttl > 0 && (value !== LARGE || this.#options.allowLarge))
       return write(key, { value, deadline: now() + ttl, windowMs, tagging })
     if (mayWrite) write(key, undefined)
@@ -401,9 +399,9 @@ export class ClientModel {
   }
 
   /** Deletes the stored value again if it was invalidated during the load. A call whose value lost may return the key's newer value. */
-  #endLoad(key: string, tags: Tag[]): Value | undefined {
+  #endLoad(key: string, tags: Tag[], replacesStale: boolean): Value | undefined {
     const find = (): Value | undefined => (either() ? this.#visible(stored(key))?.value : undefined)
-    const [version, newer] = step([], () => [this.#store(key, tags), find()] as const)
+    const [version, newer] = step([], () => [this.#store(key, tags, replacesStale), find()] as const)
     if (version === undefined) return this.#fn.returns && newer
     step([], () => {
       const state = this.#freshness(tags)

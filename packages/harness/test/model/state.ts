@@ -76,6 +76,10 @@ export const loadsOf = (key: string): Loads => stateOf(key)[1].loads
 /** Returns the latest entry, even if it has expired or was invalidated. */
 export const stored = (key: string): Entry | undefined => historyOf(key).at(-1)
 
+/** Whether the entry has a stale window that has not ended. */
+export const isInWindow = (entry: Entry | undefined): boolean =>
+  Boolean(entry?.windowMs && now() < entry.deadline + entry.windowMs)
+
 /** Whether the key has an entry with tags, invalidated or not. */
 export const isTagged = (key: string): boolean =>
   stored(key)?.tagging !== undefined && now() < (stored(key)?.deadline ?? 0)

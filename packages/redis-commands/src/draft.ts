@@ -58,6 +58,8 @@ const WRITTEN_BYTES_PER_WORK = 2_048
 
 export class Draft {
   readonly messages: ChannelMessage[] = []
+  /** True once a message has had receivers, even if it was rolled back. */
+  hasReceivers = false
   /** The number of key accesses so far, including those that were rolled back. */
   accesses = 0
   /** How many more bytes of pages the program may delete together with their heads. It is 0 at the port, which reads no pages. */
@@ -291,6 +293,7 @@ export class Draft {
     if (receivers === null) throw notAllowed('write to this channel')
     this.#messageBytes += bytes
     this.messages.push(message)
+    this.hasReceivers ||= receivers > 0
     return receivers
   }
 

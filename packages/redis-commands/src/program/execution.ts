@@ -112,7 +112,9 @@ export class ProgramExecution {
       reply = { type: 'failed', error: error.failure }
     }
     const effects = reply.type === 'ran' ? this.#draft.effects() : []
-    const isComplete = reply.type === 'ran' && reply.replies.length === this.#body.commands.length
+    // The port publishes after the commit, and the connection's later writes must not take effect before that.
+    const isComplete =
+      reply.type === 'ran' && reply.replies.length === this.#body.commands.length && !this.#draft.hasReceivers
     const { hits, misses, lastAccess, removesFirst } = this.#draft
     const isCounted = reply.type === 'ran' && !this.#hasRefusedWrite && this.#body.isUncounted !== true
     const lookups = isCounted ? { hits, misses, lastAccess } : NO_LOOKUPS
@@ -142,11 +144,8 @@ export class ProgramExecution {
       return { type: 'watchFailed' }
     let yieldAt = this.work + scriptLimits.sliceWork
     for (const command of commands) {
-      if (
-        !isTransaction &&
-        (this.work >= yieldAt || this.#replySize.bytes + this.#draft.bytes > SHARED_BYTES_MAX)
-      )
-        break
+      const isFull = this.work >= yieldAt || this.#replySize.bytes + this.#draft.bytes > SHARED_BYTES_MAX
+      if (!isTransaction && (isFull || this.#draft.hasReceivers)) break
       if (!this.#isAtLeader || this.#large !== undefined) this.#renewBudget()
       if (this.work >= yieldAt) {
         yield

@@ -3,6 +3,7 @@
 // - Commands on the same key run in order.
 // - Commands on different keys run concurrently, as if each key had its own connection.
 // - A command that takes a whole slot, such as a script or a key with a hash tag, runs in order with all commands on that slot.
+// - A write waits for the earlier PUBLISH commands. The leader does the same for the messages of a program, by running nothing behind it.
 //
 // Waiting costs a round trip between nodes. In the databases 0 to 15, a pipeline therefore takes one for each command behind an INCR of its
 // key.
@@ -15,6 +16,8 @@ export class Dependencies {
   #byKey = new Map<string, Job>()
   /** The most recent unfinished job that takes each slot. */
   readonly #bySlot = new Map<number, Job>()
+  /** The unfinished PUBLISH commands. They may wait for different nodes, so the last one need not finish last. */
+  readonly #publishing = new Set<Job>()
   readonly #released: (job: Job) => void
 
   /** `released` gets each job whose last awaited job has finished. */
@@ -27,6 +30,8 @@ export class Dependencies {
     const { key } = job
     if (typeof key === 'string') this.#takeKey(job, key)
     else if (key !== null) this.#takeSlot(job, key)
+    if (job.writes && this.#publishing.size > 0) for (const earlier of this.#publishing) waitFor(job, earlier)
+    else if (isPublish(job)) this.#publishing.add(job)
   }
 
   #takeKey(job: Job, key: string): void {
@@ -57,6 +62,7 @@ export class Dependencies {
     if (dependents !== null) for (const dependent of dependents.splice(0)) this.#release(dependent)
     if (nextOfKey !== null) this.#release(nextOfKey)
     else if (key !== null) this.#leave(job, key)
+    else if (isPublish(job)) this.#publishing.delete(job)
     // Unlink the job. If it was promoted to V8's old space, it would otherwise keep all later jobs in its chain alive.
     job.nextOfKey = null
   }
@@ -80,6 +86,8 @@ export function unchain(job: PipelineJob): void {
   if (job.nextOfKey !== null) (job.dependents ??= []).push(job.nextOfKey)
   job.nextOfKey = null
 }
+
+const isPublish = ({ order, messageBytes }: Job): boolean => order === 'inTurn' && messageBytes > 0
 
 const slotOfKey = (job: PipelineJob): number =>
   (job.slot ??= slotOf(storedKey(job.database, job.request.keys[0] ?? EMPTY_BUFFER)))

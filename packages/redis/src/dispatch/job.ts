@@ -9,7 +9,7 @@ import type { CommandWork } from '../state/command-work.ts'
 /**
  * - `key`: waits for the earlier jobs on its key or slot, and leaves in a batch.
  * - `atOnce`: changes only what later commands mean, so it runs when it is parsed.
- * - `inTurn`: waits until all earlier jobs have finished or had their turn. No later job with a key waits for it.
+ * - `inTurn`: waits until all earlier jobs have finished or had their turn. Later writes wait for it if it publishes, and other jobs with keys never do.
  * - `subscribe`, `unsubscribe`: like a barrier, but consecutive jobs of one kind do not wait for each other.
  * - `barrier`: waits until all earlier jobs are answered, and all later jobs wait for it.
  */

@@ -67,6 +67,8 @@ interface Event {
   readonly step: number
   /** Null for a message. */
   readonly slot: string | null
+  /** For a message, the slot of its script or transaction if that has keys. */
+  readonly from?: string
 }
 
 let numbers = 0
@@ -76,6 +78,7 @@ function expand(steps: readonly Step[], isPlain: boolean): { lines: string[][]; 
   const owner = (numbers += 1)
   const events: Event[] = []
   let database = '0'
+  const slotOf = (hashTag: string): string => (isPlain ? 'one' : `${database} ${hashTag}`)
   const lines = steps.map(({ tag: common, isMulti, alone, queue, replies }, at) => {
     const commands = isMulti ? queue : [[alone, null] as const]
     const tags = commands.flatMap(([{ text }, own]) => (/ (?:x|y|new)\b/.test(text) ? [own ?? common] : []))
@@ -94,9 +97,10 @@ function expand(steps: readonly Step[], isPlain: boolean): { lines: string[][]; 
         events.push({
           name: `${slot}new${n}`,
           step: at,
-          slot: isPlain ? 'one' : `${database} ${slot}`,
+          slot: slotOf(slot),
         })
-      if (publishes === true && !isAborted) events.push({ name: n, step: at, slot: null })
+      if (publishes === true && !isAborted)
+        events.push({ name: n, step: at, slot: null, ...(tags[0] && { from: slotOf(tags[0]) }) })
       return text.replaceAll(/(?<= )\w+(?= |$)/g, (word) => words[word] ?? word)
     })
     const all = isMulti ? ['MULTI', ...texts, 'EXEC'] : texts
@@ -106,9 +110,13 @@ function expand(steps: readonly Step[], isPlain: boolean): { lines: string[][]; 
   return { lines, events }
 }
 
-/** A message follows all earlier events. A write follows the earlier writes of its hash tag, and at the plain port all earlier writes. */
+/**
+ * A message follows all earlier events. A write follows the earlier PUBLISH commands, and the writes and messages of the earlier commands on
+ * its hash tag. At the plain port, it follows all of them.
+ */
 const mustFollow = (later: Event, earlier: Event): boolean =>
-  later.slot === null || (earlier.step < later.step && earlier.slot === later.slot)
+  later.slot === null ||
+  (earlier.step < later.step && (earlier.slot ?? earlier.from ?? later.slot) === later.slot)
 
 it.each(['plain', 'cluster'])(
   'at the %s port, pipelines answer as a sequential model does, and their writes and messages keep the promised order',

@@ -9,7 +9,7 @@ describe.each([0, 16])('in database %i', (database) => {
   it.each([
     ['transactions on one key', ['MULTI', 'INCR limit', 'EXPIRE limit 60', 'EXEC']],
     ['transactions on keys of their own', ['MULTI', 'INCR limit#', 'EXPIRE limit# 60', 'EXEC']],
-    ['pairs of SET and PUBLISH', ['SET page# 1', 'PUBLISH changed #']],
+    ['transactions whose message has no subscriber', ['MULTI', 'SET {page}# 1', 'PUBLISH changed #', 'EXEC']],
     ['SETs between PING and SELECT', ['SET page# 1', 'PING', 'SELECT 0']],
   ])('200 %s take at most 30 log entries', async (_, lines) => {
     const { ask } = await open({ database })
@@ -21,6 +21,14 @@ describe.each([0, 16])('in database %i', (database) => {
     expect(replies.filter((reply) => reply.startsWith('-'))).toEqual([])
     expect(lastIndex() - before).toBeLessThanOrEqual(30)
   })
+})
+
+it('the writes behind a PUBLISH wait for it together', async () => {
+  const { ask } = await open()
+  await ask('SET warm-up 1')
+  const before = lastIndex()
+  await ask('PUBLISH changed 1', ...Array.from({ length: 200 }, (_, at) => `SET page${at} 1`))
+  expect(lastIndex() - before).toBeLessThanOrEqual(30)
 })
 
 it('a program carries only a few long commands of a pipeline, because the leader would not reach the others', async () => {

@@ -94,7 +94,7 @@ test('SUBSCRIBE confirms many channels in order, before the reply to the next co
   ])
 })
 
-test('a message is published only after the preceding writes, in a pipeline and in a transaction', async () => {
+test('messages and writes keep their order, in a pipeline and in a transaction', async () => {
   const [subscriber, publisher] = [new Client(everything), new Client(everything)]
   await subscriber.request('SUBSCRIBE done __keyevent@0__:set')
   await publisher.request(
@@ -106,8 +106,7 @@ test('a message is published only after the preceding writes, in a pipeline and 
     'SET bar 2',
     'EXEC',
   )
-  // A write does not wait for an earlier PUBLISH.
-  expect((await subscriber.request()).replaceAll(/message \S+ /g, '')).toMatch(/^foo (?:1 bar|bar 1) 2$/)
+  expect((await subscriber.request()).replaceAll(/message \S+ /g, '')).toBe('foo 1 bar 2')
 })
 
 test('the messages of a transaction keep the order of its commands', async () => {

@@ -307,6 +307,7 @@ export {
 } from './values/rate-limit.ts'
 export {
   BASE_LEVEL,
+  BUS_LOSS_LEVEL,
   clusterLevelFromFeatures,
   directoryFormatOf,
   ENTRY_CLASSES_LEVEL,

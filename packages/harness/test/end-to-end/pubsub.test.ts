@@ -8,20 +8,22 @@ interface Peer {
   readonly client: PubSubClient
   /** The payloads so far. */
   readonly received: string[]
+  readonly isClosed: () => boolean
 }
 
 function open(near: NearWorld, node: string, onMessage: () => void = () => {}): Peer {
   const received: string[] = []
+  let isClosed = false
   const client = near.cluster.machine(node).openMessages({
     deliver: ({ payload }) => {
       received.push(Buffer.from(payload).toString())
       onMessage()
       return true
     },
-    expelled: () => expect.unreachable(),
+    expelled: () => (isClosed = true),
   })
   if (client === null) throw new Error(`${node} does not run`)
-  return { client, received }
+  return { client, received, isClosed: () => isClosed }
 }
 
 async function subscribe(
@@ -95,9 +97,9 @@ test('a partitioned node delays a publisher only until its link breaks, and rese
   const subscriber = await subscribe(near, open(near, 'n3'), 'old')
   const publisher = open(near, 'n1')
   cutOff(near, 'n3')
-  const lost = publish(publisher, 'old', 'lost')
-  expect(await near.time(lost)).toBeLessThan(1_500)
-  expect([await lost, await countOf(near, publisher, 'old')]).toEqual([0, 0])
+  const late = publish(publisher, 'old', 'late')
+  expect(await near.time(late)).toBeLessThan(1_500)
+  expect([await late, await countOf(near, publisher, 'old')]).toEqual([0, 0])
   subscriber.client.unsubscribeAll()
   await subscribe(near, subscriber, 'new')
   near.world.hub.partition(null)
@@ -105,6 +107,86 @@ test('a partitioned node delays a publisher only until its link breaks, and rese
   expect(await countOf(near, publisher, 'old')).toBe(0)
   expect(await near.wait(publish(publisher, 'new', 'again'))).toBe(1)
   expect(subscriber.received.at(-1)).toBe('again')
+})
+
+test('a node that was paused gets its messages late, and its subscribers stay connected', async () => {
+  const near = await NearWorld.start()
+  const subscriber = await subscribe(near, open(near, 'n3'), 'news')
+  const publisher = open(near, 'n1')
+  const { process } = near.cluster.machine('n3')
+  const sent = Array.from({ length: 100 }, (_, at) => String(at))
+  process.pause()
+  for (const payload of sent) {
+    expect(await near.time(publish(publisher, 'news', payload))).toBeLessThan(1_500)
+    await near.pass(100)
+  }
+  process.resume()
+  await near.pass(2_000)
+  expect([subscriber.received, subscriber.isClosed()]).toEqual([sent, false])
+})
+
+test.each([
+  ['its channel', 'news', true],
+  ['another channel', 'other', false],
+])('a flood of %s decides whether a paused node disconnects its subscriber', async (_, channel, isClosed) => {
+  const near = await NearWorld.start()
+  const subscriber = await subscribe(near, open(near, 'n3'), 'news')
+  const publisher = open(near, 'n1')
+  const machine = near.cluster.machine('n3')
+  machine.process.pause()
+  await near.pass(2_000)
+  for (let count = 0; count < 40; count += 1) {
+    await near.wait(publish(publisher, channel, 'x'.repeat(2 ** 21)))
+    await near.pass(50)
+  }
+  expect(near.cluster.machine('n1').metrics()?.pubsub.waitingBytes).toBeLessThan(2 ** 24)
+  machine.process.resume()
+  await near.pass(2_000)
+  expect(subscriber.isClosed()).toBe(isClosed)
+})
+
+test('a subscription that began during a partition ends if its channel was used across it, and repeats no message', async () => {
+  const near = await NearWorld.start()
+  const old = await subscribe(near, open(near, 'n2'), 'known')
+  const publisher = open(near, 'n1')
+  await near.wait(publish(publisher, 'earlier', 'before the partition'))
+  await near.pass(1_000)
+  cutOff(near, 'n1')
+  await near.wait(publish(publisher, 'known', 'late'))
+  // An isolated node closes its connections after 5 s, and its subscribers then move.
+  await near.pass(5_000)
+  const joined = new Map<string, Peer>()
+  for (const name of ['known', 'unknown', 'earlier'])
+    joined.set(name, await subscribe(near, open(near, 'n2'), name))
+  await near.wait(publish(publisher, 'unknown', 'skipped'))
+  near.world.hub.partition(null)
+  await near.pass(3_000)
+  expect([old.received, old.isClosed()]).toEqual([['late'], false])
+  expect([...joined].map(([name, { received, isClosed }]) => [name, received, isClosed()])).toEqual([
+    ['known', [], true],
+    ['unknown', [], true],
+    ['earlier', [], false],
+  ])
+})
+
+test('the death and return of a node disconnect no subscriber of the others', async () => {
+  const near = await NearWorld.start()
+  const early = await subscribe(near, open(near, 'n2'), 'news')
+  await subscribe(near, open(near, 'n1'), 'news')
+  await near.wait(publish(open(near, 'n1'), 'later', 'skipped'))
+  near.cluster.crashNode('n1', { powerLoss: false })
+  const late = await subscribe(near, open(near, 'n2'), 'later')
+  await near.wait(publish(open(near, 'n3'), 'news', 'a'))
+  near.cluster.startNode('n1')
+  await near.world.time.run(60_000, () => near.cluster.machine('n1').status() !== null, 0.1)
+  const back = await subscribe(near, open(near, 'n1'), 'news')
+  await near.wait(publish(open(near, 'n1'), 'later', 'b'))
+  await near.pass(3_000)
+  expect([early, late, back].map(({ received, isClosed }) => [received, isClosed()])).toEqual([
+    [['a'], false],
+    [['b'], false],
+    [[], false],
+  ])
 })
 
 test('a restarted node delivers its first message, loses its old subscribers, and learns the notification setting', async () => {

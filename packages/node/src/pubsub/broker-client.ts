@@ -194,7 +194,10 @@ export class BrokerClient implements PubSubClient {
     if (haveSameReadAccess(caller, before)) return
     const isAllowed = (kind: TopicKind): boolean =>
       this.names(kind).every((name) => maySubscribe(caller, kind, name))
-    if (topicKinds.every(isAllowed)) return
+    if (!topicKinds.every(isAllowed)) this.#expel()
+  }
+
+  #expel(): void {
     this.unsubscribeAll()
     this.#listener.expelled()
   }
@@ -203,6 +206,11 @@ export class BrokerClient implements PubSubClient {
     const receiver: Receiver = {
       receive: (message, pattern) => {
         if (receiver === this.#receiver) this.#receive(message, pattern)
+      },
+      disconnect: () => {
+        if (receiver !== this.#receiver) return false
+        this.#expel()
+        return true
       },
     }
     return receiver

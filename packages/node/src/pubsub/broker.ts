@@ -15,6 +15,7 @@ import { KeyspaceEventConfig } from './keyspace-event-config.ts'
 import { type InterruptibleWork, PubSubJobQueue } from './jobs.ts'
 import { ClusterBus, type ClusterBusDeps, type BusTargets } from './cluster-bus.ts'
 import type { BusPeer } from './bus-peer.ts'
+import { MissedMessages } from './missed-messages.ts'
 import { PortRequests } from './port-requests.ts'
 import { busMessageBytes } from './bus-stream.ts'
 import { type Topic, Topics } from './topics.ts'
@@ -35,7 +36,7 @@ const START_TICKS = 1_000 / limits.heartbeatMs
 /** Number of subscribers served between two checks of the job queue's time slice. */
 const RECEIVERS_PER_STEP = 64
 
-export interface BrokerDeps extends ClusterBusDeps, Pick<NodeContext, 'now' | 'clock'> {
+export interface BrokerDeps extends ClusterBusDeps, Pick<NodeContext, 'now' | 'clock' | 'event'> {
   readonly overloads: OverloadCounts
   readonly plan: { readonly record: PlanRecord }
 }
@@ -59,6 +60,7 @@ export class Broker implements BusTargets {
   readonly topics: Topics = new Topics()
   readonly jobs: PubSubJobQueue
   readonly setting: KeyspaceEventConfig
+  readonly missed: MissedMessages
   readonly bus: ClusterBus
   readonly ports: PortRequests
   readonly counts: Record<Exclude<keyof PubSubMeasures, 'subscriptions' | 'waitingBytes'>, number> = {
@@ -84,6 +86,7 @@ export class Broker implements BusTargets {
     this.#deps = deps
     this.jobs = new PubSubJobQueue(deps)
     this.setting = new KeyspaceEventConfig(events)
+    this.missed = new MissedMessages(deps, this.topics)
     this.bus = new ClusterBus(deps, this)
     this.ports = new PortRequests(deps, this.bus, () => this.run(noopJob()))
     if (events !== 0) this.bus.open()
@@ -165,7 +168,7 @@ export class Broker implements BusTargets {
     let localReceivers = 0
     for (const { receivers, glob, name } of topics) {
       // Iterate over a copy. Otherwise a client that resubscribes while the job is suspended could receive the message twice.
-      const present = [...receivers]
+      const present = [...receivers.keys()]
       for (const receiver of present) {
         if (!receivers.has(receiver)) continue
         receiver.receive(message, glob === null ? null : name)
@@ -185,7 +188,7 @@ export class Broker implements BusTargets {
   /** Resolves once every reachable peer has processed the bus messages that this node has sent so far. */
   async settled(): Promise<void> {
     await this.run(noopJob())
-    await this.bus.confirmedBy(this.bus.reachable)
+    await this.bus.confirmSubscriptions()
   }
 
   /** Resolves once newly connected peers have reported their topics and their keyspace event setting. */
@@ -226,20 +229,13 @@ export class Broker implements BusTargets {
 
   *#fanOut(message: ChannelMessage): InterruptibleWork<FanOut> {
     const { topics, here: localReceivers } = yield* this.deliver(message)
-    const peers = this.#forward(message, topics)
+    const peers = this.bus.forward(message, topics)
     const hasUnsyncedPeer = peers.some(({ isSynced }) => !isSynced)
     return { topics, here: localReceivers, hasUnsyncedPeer, confirmed: this.bus.confirmedBy(peers) }
   }
 
   *#notify(message: ChannelMessage): InterruptibleWork {
-    this.#forward(message, (yield* this.deliver(message)).topics)
-  }
-
-  /** Forwards the message to the peers that may have subscribers, and returns those peers. */
-  #forward(message: ChannelMessage, topics: readonly Topic[]): BusPeer[] {
-    const peers = this.bus.reachable.filter((peer) => !peer.isSynced || peer.subscribersOf(topics) > 0)
-    for (const peer of peers) this.bus.enqueue(peer, { type: 'message', message })
-    return peers
+    this.bus.forward(message, (yield* this.deliver(message)).topics)
   }
 
   #finishStartup(): void {

@@ -2,13 +2,22 @@
 import type { DirId, BusMessage, BusFrame } from '@quorate/protocol'
 import type { InterruptibleWork } from './jobs.ts'
 import type { BusStream } from './bus-stream.ts'
+import type { SkippedChannels } from './skipped-channels.ts'
 import type { Topic, Topics } from './topics.ts'
+import { UnconfirmedSubscriptions } from './unconfirmed-subscriptions.ts'
 
 export class BusPeer {
   readonly dirId: DirId
+  /** 0 for a member that has not been linked yet. */
   readonly boot: number
-  /** The stream to the peer, or null while the peer is unreachable. */
+  /** The stream to the peer. Null until the peer is linked, and from an overflow of the stream until the peer is linked again. */
   out: BusStream | null = null
+  /** True if confirmed messages for the peer were dropped, and no stream says so yet. */
+  hasLostMessages = false
+  /** A recent heartbeat that has come from the peer, or 0. It is kept here, because the node forgets it when the link closes. */
+  heartbeat = 0
+  readonly skipped: SkippedChannels
+  readonly unconfirmed: UnconfirmedSubscriptions = new UnconfirmedSubscriptions()
   /** The stream from the peer: its number, and the sequence numbers of the last accepted and the last executed frame. */
   readonly in = { stream: 0, accepted: 0, done: 0 }
   /** True if this node owes the peer an acknowledgement (a `posted` frame). */
@@ -16,19 +25,37 @@ export class BusPeer {
   /** The keyspace events that the peer's own configuration enables. */
   events = 0
   /** The outgoing stream for which the peer last sent `current`, the marker that it has reported all its topics. */
-  syncedStream = 0
+  #syncedStream = 0
   readonly #topics: Topics
   readonly #counts = new Map<Topic, number>()
+  /** True from the moment at which the peer's topics are forgotten until it has reported them again. */
+  #hasPartialTopics = false
 
-  constructor(dirId: DirId, boot: number, topics: Topics) {
+  constructor(dirId: DirId, boot: number, topics: Topics, skipped: SkippedChannels) {
     this.dirId = dirId
     this.boot = boot
     this.#topics = topics
+    this.skipped = skipped
   }
 
-  /** False while the peer may have unreported topics, after a start or a broken link. Every message is forwarded to such a peer. */
+  /** False while the peer may have unreported topics, at the beginning of a stream. */
   get isSynced(): boolean {
-    return this.syncedStream === this.out?.number
+    return this.#syncedStream === this.out?.number
+  }
+
+  get isReachable(): boolean {
+    return this.out?.isSuspended === false
+  }
+
+  /** Returns true if the peer must get a message that matches these topics. */
+  mayHaveSubscribers(topics: readonly Topic[]): boolean {
+    return (this.out === null ? this.#hasPartialTopics : !this.isSynced) || this.subscribersOf(topics) > 0
+  }
+
+  /** Handles the peer's `current`. */
+  synced(stream: number): void {
+    this.#syncedStream = stream
+    this.#hasPartialTopics = false
   }
 
   subscribersOf(topics: readonly Topic[]): number {
@@ -56,7 +83,8 @@ export class BusPeer {
 
   /** Runs as an interruptible job, because a peer may have 200,000 topics. */
   *forgetTopics(): InterruptibleWork {
-    this.syncedStream = 0
+    this.#syncedStream = 0
+    this.#hasPartialTopics ||= this.#counts.size > 0
     for (const topic of this.#counts.keys()) {
       this.#counts.delete(topic)
       this.#topics.peerLeft(topic)

@@ -1,5 +1,7 @@
 // The sending side of a stream of bus messages to one peer. Numbers the frames, keeps a window of them in flight, and retransmits
 // unconfirmed frames, because a link drops frames when it breaks or while a snapshot saturates the connection.
+//
+// While the peer is out of reach the stream is suspended: it keeps its messages, but nobody waits for them.
 import { limits, type BusMessage, type BusFrame, unpooled } from '@quorate/protocol'
 
 /** At most 1 MiB is in flight. This keeps capacity free for snapshots on the same connection, and bounds the peer's backlog. */
@@ -10,15 +12,15 @@ const FRAME_BYTES = 131_072
 const MESSAGE_OVERHEAD_BYTES = 128
 /** Frames are retransmitted after 250 ms without a confirmation. */
 const RETRANSMIT_TICKS = 250 / limits.heartbeatMs
-/** The stream is closed after 5 s without any response. */
+/** The stream is suspended after 5 s without any response. */
 const SILENT_TICKS = limits.operationTimeoutMsDefault / limits.heartbeatMs
 
-/** Called once: with true when the peer has processed the messages, or with false if the stream ends first. */
+/** Called once: with true when the peer has processed the messages, or with false if the stream is suspended or ends first. */
 export type AckCallback = (isConfirmed: boolean) => void
 
 interface Batch {
   readonly sequence: number
-  readonly messages: BusMessage[]
+  messages: BusMessage[]
   readonly ackCallbacks: AckCallback[]
   bytes: number
 }
@@ -26,7 +28,9 @@ interface Batch {
 export function busMessageBytes(message: BusMessage): number {
   if (message.type === 'topic') return MESSAGE_OVERHEAD_BYTES + message.name.length
   if ('payload' in message) return MESSAGE_OVERHEAD_BYTES + message.payload.length
-  if (message.type !== 'message') return MESSAGE_OVERHEAD_BYTES
+  if (message.type === 'skipped')
+    return (message.channels ?? []).reduce((sum, { channel }) => sum + channel.length, MESSAGE_OVERHEAD_BYTES)
+  if (!('message' in message)) return MESSAGE_OVERHEAD_BYTES
   const { channel, payload, key } = message.message
   return MESSAGE_OVERHEAD_BYTES + channel.length + payload.length + (key?.length ?? 0)
 }
@@ -45,6 +49,7 @@ function withOwnBytes(message: BusMessage): BusMessage {
 
 export class BusStream {
   readonly number: number
+  readonly #marksLate: boolean
   /** The unconfirmed frames. Invariant: their sequence numbers are consecutive and end with `#lastSequence`. */
   readonly #batches: Batch[] = []
   #lastSequence = 0
@@ -57,9 +62,11 @@ export class BusStream {
   #bytes = 0
   #stuckTicks = 0
   #silentTicks = 0
+  #isLinked = true
 
-  constructor(number: number) {
+  constructor(number: number, marksLate: boolean) {
     this.number = number
+    this.#marksLate = marksLate
   }
 
   /** Total size of the unconfirmed messages. */
@@ -67,8 +74,17 @@ export class BusStream {
     return this.#bytes
   }
 
-  get isSilent(): boolean {
-    return this.#silentTicks >= SILENT_TICKS
+  get isSuspended(): boolean {
+    return !this.#isLinked || this.#silentTicks >= SILENT_TICKS
+  }
+
+  /** Returns true if the links have just come back, so that frames must be retransmitted. */
+  setLinked(isLinked: boolean): boolean {
+    if (isLinked === this.#isLinked) return false
+    this.#isLinked = isLinked
+    if (isLinked) this.#sent = 0
+    else this.#suspend()
+    return isLinked
   }
 
   enqueue(message: BusMessage): void {
@@ -81,20 +97,23 @@ export class BusStream {
     const bytes = busMessageBytes(message)
     // The messages for a peer that is slow or has stalled may wait for seconds.
     const leavesSoon = this.#stuckTicks < RETRANSMIT_TICKS && this.#bytes <= WINDOW_BYTES
-    batch.messages.push(leavesSoon ? message : withOwnBytes(message))
+    if (this.isSuspended) batch.messages.push(this.#late(message))
+    else batch.messages.push(leavesSoon ? message : withOwnBytes(message))
     batch.bytes += bytes
     this.#bytes += bytes
   }
 
-  /** Calls `onAck` once all messages queued so far are confirmed, or the stream ends. */
+  /** Calls `onAck` once all messages queued so far are confirmed, or the stream is suspended or ends. */
   whenConfirmed(onAck: AckCallback): void {
     const last = this.#batches.at(-1)
     if (last === undefined) onAck(true)
+    else if (this.isSuspended) onAck(false)
     else last.ackCallbacks.push(onAck)
   }
 
   /** Returns the unsent frames that fit in the window, and marks them as sent. */
   take(): BusFrame[] {
+    if (!this.#isLinked) return []
     const frames: BusFrame[] = []
     let inFlightBytes = 0
     for (const { sequence, messages, bytes } of this.#batches) {
@@ -129,19 +148,35 @@ export class BusStream {
    * the peer.
    */
   tick(): boolean {
-    if (this.#batches.length === 0) return false
+    if (this.#batches.length === 0 || !this.#isLinked) return false
     this.#silentTicks += 1
+    if (this.#silentTicks === SILENT_TICKS) this.#suspend()
     this.#stuckTicks += 1
     if (this.#stuckTicks % RETRANSMIT_TICKS !== 0) return false
     this.#sent = 0
     return true
   }
 
-  /** Discards all unconfirmed bus messages. Returns how many of them were published messages rather than control messages. */
-  end(): number {
-    const batches = this.#batches.splice(0)
+  /** Discards and returns all unconfirmed bus messages. */
+  end(): BusMessage[] {
+    this.#release()
     this.#bytes = 0
-    for (const { ackCallbacks } of batches) for (const onAck of ackCallbacks) onAck(false)
-    return batches.flatMap(({ messages }) => messages).filter(({ type }) => type === 'message').length
+    return this.#batches.splice(0).flatMap(({ messages }) => messages)
+  }
+
+  /** A request of a port is dropped, because its sender has given up. A late `CLIENT KILL` would hit clients that came afterwards. */
+  #suspend(): void {
+    for (const batch of this.#batches)
+      batch.messages = batch.messages.filter(({ type }) => type !== 'request').map((one) => this.#late(one))
+    this.#release()
+  }
+
+  #late(message: BusMessage): BusMessage {
+    const own = withOwnBytes(message)
+    return own.type === 'message' && this.#marksLate ? { ...own, type: 'late' } : own
+  }
+
+  #release(): void {
+    for (const { ackCallbacks } of this.#batches) for (const onAck of ackCallbacks.splice(0)) onAck(false)
   }
 }

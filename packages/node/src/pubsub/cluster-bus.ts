@@ -1,11 +1,11 @@
-// Maintains a stream of bus messages to and from each reachable peer (docs/internals/pubsub.md). The bus is inactive until pub/sub is first
-// used.
+// Maintains a stream of bus messages to and from each peer (docs/internals/pubsub.md). The bus is inactive until pub/sub is first used.
 //
-// A stream ends when a link breaks or the peer is silent for 5 s. `SUBSCRIBE` is answered when every stream has confirmed the new count
-// or has ended. From then on, each node within reach sends the channel's messages here. `PUBLISH` goes to the peers with a matching
-// topic, and is answered when they have confirmed it. When a peer sees a stream begin, it sends `current` after its own topics. Until
-// `current` arrives, the node sends the peer every message, because it may not know all of the peer's topics.
+// A stream is suspended while a link is down or the peer is silent. `SUBSCRIBE` is answered when every stream has confirmed the new count
+// or is suspended. `PUBLISH` goes to the peers with a matching topic, and is answered in the same way. When a peer sees a stream begin, it
+// sends `current` after its own topics. Until `current` arrives, the node sends the peer every message, because it may not know all of the
+// peer's topics.
 import {
+  BUS_LOSS_LEVEL,
   type ChannelMessage,
   type DirId,
   type PeerFrame,
@@ -16,11 +16,18 @@ import {
   topicKinds,
 } from '@quorate/protocol'
 import type { NodeContext } from '../base/context.ts'
+import type { HeartbeatReceiver } from '../replication/heartbeat/heartbeat-receiver.ts'
+import type { HeartbeatSender } from '../replication/heartbeat/heartbeat-sender.ts'
 import type { KeyspaceEventConfig } from './keyspace-event-config.ts'
 import type { InterruptibleWork, PubSubJobQueue } from './jobs.ts'
 import { BusPeer } from './bus-peer.ts'
 import { busMessageBytes, BusStream } from './bus-stream.ts'
+import type { MissedMessages } from './missed-messages.ts'
+import { SkippedChannels } from './skipped-channels.ts'
 import type { Topic, Topics } from './topics.ts'
+
+/** A suspended stream holds up to 16 MiB, which a subscriber can take at once without counting as slow. Then the stream ends. */
+const SUSPENDED_BYTES_MAX = 16_777_216
 
 export interface ClusterBusDeps extends Pick<NodeContext, 'self' | 'turn'> {
   readonly map: { readonly map: ShardMap | null }
@@ -30,6 +37,11 @@ export interface ClusterBusDeps extends Pick<NodeContext, 'self' | 'turn'> {
     linkedBoot(peer: DirId): number | null
     /** Returns false while this node's link to the peer is down or silent. */
     reaches(peer: DirId): boolean
+    readonly acceptor: { levelOf(peer: DirId): number | null }
+  }
+  readonly quiet: {
+    readonly heartbeats: Pick<HeartbeatSender, 'lastSequence'>
+    readonly receiver: Pick<HeartbeatReceiver, 'newest'>
   }
 }
 
@@ -40,6 +52,7 @@ export interface BusTargets {
   readonly setting: KeyspaceEventConfig
   readonly counts: { dropped: number }
   readonly ports: { received(peer: BusPeer, message: PortMessage): void }
+  readonly missed: MissedMessages
   /** Delivers a message to the subscribers on this node. */
   deliver(message: ChannelMessage): InterruptibleWork<unknown>
 }
@@ -56,6 +69,9 @@ export class ClusterBus {
   readonly #targets: BusTargets
   readonly #peers = new Map<DirId, BusPeer>()
   #lastStream = 0
+  #hasPublished = false
+  /** The number of the newest subscription whose `SUBSCRIBE` was answered. */
+  #answered = 0
   #phase: 'unused' | 'open' | 'closed' = 'unused'
 
   constructor(deps: ClusterBusDeps, targets: BusTargets) {
@@ -63,13 +79,13 @@ export class ClusterBus {
     this.#targets = targets
   }
 
-  /** All peers that have used pub/sub with this node, including currently unreachable peers. */
+  /** All other members once the bus is active, including unreachable ones. */
   get peers(): Iterable<BusPeer> {
     return this.#peers.values()
   }
 
   get reachable(): BusPeer[] {
-    return [...this.peers].filter(({ out }) => out !== null)
+    return [...this.peers].filter(({ isReachable }) => isReachable)
   }
 
   /** Bytes queued for the slowest peer. This is a maximum rather than a sum, because the streams share their messages. */
@@ -106,6 +122,32 @@ export class ClusterBus {
     for (const peer of this.peers) this.enqueue(peer, message)
   }
 
+  /** Queues the message for the peers that may have subscribers, and returns those that are reachable. */
+  forward(message: ChannelMessage, topics: readonly Topic[]): BusPeer[] {
+    const isPromised = message.key === null
+    const reachable: BusPeer[] = []
+    this.#hasPublished ||= isPromised
+    for (const peer of this.peers) {
+      if (!peer.mayHaveSubscribers(topics)) {
+        if (isPromised) peer.skipped.add(message, this.#deps.quiet.heartbeats.lastSequence(peer.dirId))
+      } else if (peer.isReachable || (isPromised && peer.out !== null)) {
+        this.enqueue(peer, { type: 'message', message })
+        if (peer.isReachable) reachable.push(peer)
+      } else this.#drop(peer, [{ type: 'message', message }])
+    }
+    return reachable
+  }
+
+  /** Waits until each peer knows the subscriptions so far or has become unreachable, and notes which is the case. */
+  async confirmSubscriptions(): Promise<void> {
+    const { joined } = this.#targets.topics
+    const confirmed = await this.confirmedBy(this.reachable)
+    this.#answered = Math.max(this.#answered, joined)
+    for (const peer of this.peers)
+      if (confirmed.includes(peer)) peer.unconfirmed.confirm(joined)
+      else peer.unconfirmed.add(joined, peer.heartbeat)
+  }
+
   /** Waits until each peer has confirmed all messages so far or has become unreachable. Resolves with the peers that confirmed. */
   confirmedBy(peers: readonly BusPeer[]): Promise<BusPeer[]> {
     return new Promise((resolve) => {
@@ -125,25 +167,27 @@ export class ClusterBus {
   }
 
   tick(): void {
-    for (const peer of this.peers) {
-      if (peer.out?.tick() === true) this.#deps.turn.at('peers', this.#flush)
-      if (peer.out?.isSilent === true) this.#endStream(peer)
-    }
+    for (const { out } of this.peers) if (out?.tick() === true) this.#deps.turn.at('peers', this.#flush)
     this.syncStreams()
   }
 
-  /** Opens a stream to each newly reachable peer, and closes the streams to unreachable peers. */
+  /** Opens a stream to each newly reachable peer, and suspends the streams to unreachable peers. */
   syncStreams(): void {
     if (this.#phase !== 'open') return
     const members = new Set(this.members)
     for (const peer of this.peers) if (!members.has(peer.dirId)) this.#forget(peer)
     for (const dirId of members) {
       const boot = this.#deps.pairs.linkedBoot(dirId)
-      const peer = boot === null ? this.#peers.get(dirId) : this.#peerOf(dirId, boot)
-      if (peer === undefined) continue
+      const peer = this.#peerOf(dirId, boot ?? this.#peers.get(dirId)?.boot ?? 0)
+      const { answers, answersBoot } = this.#deps.quiet.receiver.newest(dirId)
+      if (answersBoot === peer.boot) peer.heartbeat = answers
       // A silent link stays open for seconds, and publishers must not wait that long for its confirmations.
-      if (boot === null || !this.#deps.pairs.reaches(dirId)) this.#endStream(peer)
-      else if (peer.out === null) this.#beginStream(peer)
+      const isLinked = boot !== null && this.#deps.pairs.reaches(dirId)
+      if (peer.out?.setLinked(isLinked) === true) this.#deps.turn.at('peers', this.#flush)
+      if (peer.out?.isSuspended === true && peer.out.bytes > SUSPENDED_BYTES_MAX) this.#endStream(peer)
+      if (peer.out === null && isLinked) this.#beginStream(peer)
+      const inquiry = peer.isReachable ? peer.unconfirmed.inquire(this.#targets.topics.joined) : null
+      if (inquiry !== null && this.#reportsLoss(peer)) this.enqueue(peer, inquiry)
     }
   }
 
@@ -166,18 +210,13 @@ export class ClusterBus {
   ): InterruptibleWork {
     if (sequence === 1) {
       yield* peer.forgetTopics()
+      peer.unconfirmed.inquireAgain()
       this.enqueue(peer, { type: 'current', stream })
     }
     for (const message of messages) {
       // If the peer has restarted or left the cluster, its remaining messages are outdated.
       if (this.#peers.get(peer.dirId) !== peer) return
-      if (message.type === 'message') yield* this.#targets.deliver(message.message)
-      else if (message.type === 'topic') peer.updateTopic(message)
-      else if (message.type === 'current') peer.syncedStream = message.stream
-      else if (message.type !== 'events') this.#targets.ports.received(peer, message)
-      else if (message.stamp === 0) peer.events = message.events
-      // Rebroadcast a `CONFIG SET`, because its sender may not be able to reach every node.
-      else if (this.#targets.setting.offer(message)) this.broadcast(message)
+      yield* this.#handle(peer, message)
       yield
     }
     if (stream !== peer.in.stream) return
@@ -186,11 +225,50 @@ export class ClusterBus {
     this.#deps.turn.at('peers', this.#flush)
   }
 
+  *#handle(peer: BusPeer, message: BusMessage): InterruptibleWork<unknown> {
+    const { missed, ports, setting } = this.#targets
+    switch (message.type) {
+      case 'message':
+      case 'late':
+        if (message.type === 'late') yield* missed.disconnectUnconfirmed(peer, [message.message])
+        return yield* this.#targets.deliver(message.message)
+      case 'topic':
+        return peer.updateTopic(message)
+      case 'current':
+        return peer.synced(message.stream)
+      case 'lost':
+        return yield* missed.disconnectAll(peer)
+      case 'inquiry': {
+        const { subscriptions, heartbeat } = message
+        return this.enqueue(peer, { type: 'skipped', subscriptions, channels: peer.skipped.since(heartbeat) })
+      }
+      case 'skipped':
+        yield* missed.disconnectUnconfirmed(peer, message.channels)
+        return peer.unconfirmed.checked(message.subscriptions)
+      case 'events':
+        if (message.stamp === 0) peer.events = message.events
+        // Rebroadcast a `CONFIG SET`, because its sender may not be able to reach every node.
+        else if (setting.offer(message)) this.broadcast(message)
+        return undefined
+      case 'request':
+      case 'response':
+        return ports.received(peer, message)
+    }
+  }
+
+  #reportsLoss({ dirId }: BusPeer): boolean {
+    return (this.#deps.pairs.acceptor.levelOf(dirId) ?? 0) >= BUS_LOSS_LEVEL
+  }
+
   #peerOf(dirId: DirId, boot: number): BusPeer {
     const known = this.#peers.get(dirId)
     if (known?.boot === boot) return known
     if (known !== undefined) this.#forget(known)
-    const peer = new BusPeer(dirId, boot, this.#targets.topics)
+    // Nothing says which messages a new member or process has missed so far, and it knows none of this node's subscriptions.
+    const forgotten = this.#hasPublished ? this.#deps.quiet.heartbeats.lastSequence(dirId) : -1
+    const skipped = known?.boot === 0 ? known.skipped : new SkippedChannels(forgotten)
+    const peer = new BusPeer(dirId, boot, this.#targets.topics, skipped)
+    peer.unconfirmed.add(this.#answered, 0)
     this.#peers.set(dirId, peer)
     return peer
   }
@@ -204,8 +282,11 @@ export class ClusterBus {
   #beginStream(peer: BusPeer): void {
     const { setting, topics } = this.#targets
     this.#lastStream += 1
-    const out = new BusStream(this.#lastStream)
+    const out = new BusStream(this.#lastStream, this.#reportsLoss(peer))
     peer.out = out
+    if (peer.hasLostMessages && this.#reportsLoss(peer)) out.enqueue({ type: 'lost' })
+    peer.hasLostMessages = false
+    peer.unconfirmed.inquireAgain()
     for (const message of setting.initialMessages) this.enqueue(peer, message)
     for (const kind of topicKinds)
       for (const topic of topics.all(kind)) if (topic.receivers.size > 0) out.enqueue(topicMessage(topic))
@@ -216,7 +297,14 @@ export class ClusterBus {
   #endStream(peer: BusPeer): void {
     const { out } = peer
     peer.out = null
-    this.#targets.counts.dropped += out?.end() ?? 0
+    this.#drop(peer, out?.end() ?? [])
+  }
+
+  #drop(peer: BusPeer, dropped: readonly BusMessage[]): void {
+    for (const one of dropped) {
+      if ('message' in one) this.#targets.counts.dropped += 1
+      peer.hasLostMessages ||= 'message' in one ? one.message.key === null : one.type === 'lost'
+    }
   }
 
   readonly #flush = (): void => {

@@ -83,7 +83,7 @@ export class PortRequests implements PortLink {
       for (const peer of pending.awaited) {
         const isLate = pending.ticks > RESPONSE_TICKS
         if (isLate) this.#late.add(peer)
-        if (isLate || peer.out === null) pending.awaited.delete(peer)
+        if (isLate || !peer.isReachable) pending.awaited.delete(peer)
       }
       if (pending.awaited.size === 0) this.#finish(id, pending)
     }
@@ -107,7 +107,7 @@ export class PortRequests implements PortLink {
   #send(peer: BusPeer, message: PortMessage): boolean {
     if (this.#deps.pairs.linkedBoot(peer.dirId) !== peer.boot) return false
     if (message.payload.length > limits.publishedBytes) return false
-    if (peer.out === null || peer.out.bytes > BACKLOG_BYTES_MAX) return false
+    if (!peer.isReachable || (peer.out?.bytes ?? 0) > BACKLOG_BYTES_MAX) return false
     this.#bus.enqueue(peer, message)
     return true
   }

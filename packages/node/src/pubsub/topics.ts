@@ -1,5 +1,5 @@
 // The channels and patterns that have subscribers, on this node or on a peer.
-import { type ChannelMessage, Glob, type TopicKind } from '@quorate/protocol'
+import { type ChannelMessage, Glob, type PubSubChannel, type TopicKind } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { InterruptibleWork } from './jobs.ts'
 
@@ -13,6 +13,8 @@ const familyOf = (kind: TopicKind): keyof typeof bounds => (kind === 'pattern' ?
 
 export interface Receiver {
   receive(message: ChannelMessage, pattern: Uint8Array | null): void
+  /** Ends the receiver's connection. Returns false if it had ended already. */
+  disconnect(): boolean
 }
 
 export interface Topic {
@@ -21,8 +23,8 @@ export interface Topic {
   readonly name: Uint8Array
   /** Null unless the topic is a pattern. */
   readonly glob: Glob | null
-  /** The subscribers on this node. */
-  readonly receivers: Set<Receiver>
+  /** The subscribers on this node, each with the number of its subscription. */
+  readonly receivers: Map<Receiver, number>
   /** Number of peers that have subscribers. Invariant: a topic is in the table if and only if it has receivers or peers. */
   peers: number
 }
@@ -34,6 +36,12 @@ export class Topics {
     sharded: new Map(),
   }
   readonly #used = { channels: { count: 0, bytes: 0 }, patterns: { count: 0, bytes: 0 } }
+  #joined = 0
+
+  /** The number of the newest subscription on this node. */
+  get joined(): number {
+    return this.#joined
+  }
 
   /** Number of subscriptions held by this node's clients. */
   get subscriptions(): number {
@@ -49,7 +57,7 @@ export class Topics {
   }
 
   /** Returns the topics whose subscribers get the message. */
-  *matching({ kind, channel }: ChannelMessage): InterruptibleWork<Topic[]> {
+  *matching({ kind, channel }: PubSubChannel): InterruptibleWork<Topic[]> {
     const exact = this.find(kind, channel)
     const found = exact === undefined ? [] : [exact]
     if (kind === 'sharded') return found
@@ -73,7 +81,8 @@ export class Topics {
   /** Adds a receiver, which must not already be subscribed to the topic. */
   join(kind: TopicKind, name: Uint8Array, receiver: Receiver): Topic {
     const topic = this.#open(kind, name)
-    topic.receivers.add(receiver)
+    this.#joined += 1
+    topic.receivers.set(receiver, this.#joined)
     this.#count(topic, 1)
     return topic
   }
@@ -106,7 +115,14 @@ export class Topics {
     if (known !== undefined) return known
     const glob = kind === 'pattern' ? new Glob(name) : null
     // Copy the name, because it may be a view into a large command's buffer.
-    const topic = { kind, id, name: new Uint8Array(name), glob, receivers: new Set<Receiver>(), peers: 0 }
+    const topic = {
+      kind,
+      id,
+      name: new Uint8Array(name),
+      glob,
+      receivers: new Map<Receiver, number>(),
+      peers: 0,
+    }
     this.#tables[kind].set(id, topic)
     return topic
   }

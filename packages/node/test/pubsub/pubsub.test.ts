@@ -3,6 +3,7 @@ import {
   decodePeerFrame,
   encodeLargeValueHead,
   encodePeerFrame,
+  LEVEL,
   type PeerFrame,
   type ChannelMessage,
   parseKeyspaceEvents,
@@ -16,6 +17,7 @@ import { BrokerClient } from '../../src/pubsub/broker-client.ts'
 import { mayList, mayReceive, maySubscribe } from '../../src/access/channel-rights.ts'
 import { keptBytes } from '../support/kept-bytes.ts'
 import { BusStream } from '../../src/pubsub/bus-stream.ts'
+import { SkippedChannels } from '../../src/pubsub/skipped-channels.ts'
 import { notificationsOf } from '../../src/shard/notifications.ts'
 import { OverloadCounts } from '../../src/base/overloads.ts'
 
@@ -52,6 +54,11 @@ function world(peer: 'linked' | 'unlinked' | 'none' = 'linked'): World {
       send: (_: string, frame: unknown) => sent.push(frame),
       linkedBoot: () => (peer === 'linked' ? 1 : null),
       reaches: () => peer === 'linked',
+      acceptor: { levelOf: () => LEVEL },
+    },
+    quiet: {
+      heartbeats: { lastSequence: () => 1 },
+      receiver: { newest: () => ({ answers: 1, answersBoot: 1 }) },
     },
   }
   const broker = new Broker(deps as unknown as BrokerDeps, 0)
@@ -162,21 +169,55 @@ test.each([
   })
 })
 
-test('a bus stream keeps about 1 MiB in flight, resends it unchanged, and gives up on a silent peer', () => {
-  const stream = new BusStream(1)
+test('a bus stream keeps about 1 MiB in flight, resends it unchanged, and is suspended while the peer is silent', () => {
+  const stream = new BusStream(1, true)
   const sequences = (): number[] => stream.take().map(({ sequence }) => sequence)
   for (let count = 0; count < 4; count += 1) stream.enqueue({ type: 'message', message: messageOf(600_000) })
   expect([sequences(), sequences()]).toEqual([[1, 2], []])
   stream.confirmed(1)
   expect(sequences()).toEqual([3])
   while (!stream.tick());
-  expect([sequences(), stream.isSilent]).toEqual([[2, 3], false])
+  expect([sequences(), stream.isSuspended]).toEqual([[2, 3], false])
   for (let ticks = 0; ticks < 100; ticks += 1) stream.tick()
-  expect([stream.isSilent, stream.end()]).toEqual([true, 3])
+  expect(stream.isSuspended).toBe(true)
+  stream.confirmed(2)
+  expect([stream.isSuspended, stream.end().length]).toEqual([false, 2])
+})
+
+test.each([
+  [true, 'late'],
+  [false, 'message'],
+])(
+  'a suspended stream keeps copies of its messages, and no request (marks late ones: %s)',
+  (marksLate, type) => {
+    const stream = new BusStream(1, marksLate)
+    const message = { ...messageOf(0), payload: Buffer.from('payload') }
+    stream.enqueue({ type: 'message', message })
+    stream.enqueue({ type: 'request', id: 1, payload: Buffer.from('kill') })
+    stream.take()
+    stream.setLinked(false)
+    stream.enqueue({ type: 'message', message })
+    expect(stream.take()).toEqual([])
+    stream.setLinked(true)
+    const sent = stream.take().flatMap((frame) => (frame.type === 'bus' ? frame.busMessages : []))
+    expect(sent.map((one) => one.type)).toEqual([type, type])
+    expect(keptBytes(sent.flatMap((one) => ('message' in one ? [one.message.payload] : [])))).toBe(14)
+  },
+)
+
+test('a node names the channels that it has skipped since a heartbeat, or says that it has forgotten some', () => {
+  const skipped = new SkippedChannels(-1)
+  for (const [at, channel] of names(40_000).entries()) skipped.add({ kind: 'channel', channel }, at)
+  skipped.add({ kind: 'sharded', channel: Buffer.from('*39999') }, 40_000)
+  const since = (heartbeat: number): unknown =>
+    skipped.since(heartbeat)?.map(({ kind, channel }) => `${kind} ${String(Buffer.from(channel))}`)
+  expect(since(39_999)).toEqual(['channel *39999', 'sharded *39999'])
+  expect(since(35_000)).toHaveLength(5_001)
+  expect(since(20_000)).toBeUndefined()
 })
 
 test('the messages behind a full window keep only their own bytes alive', () => {
-  const stream = new BusStream(1)
+  const stream = new BusStream(1, true)
   stream.enqueue({ type: 'message', message: messageOf(2 ** 20) })
   stream.enqueue({ type: 'message', message: { ...messageOf(0), payload: Buffer.from('payload') } })
   stream.take()
@@ -189,7 +230,7 @@ test('the messages behind a full window keep only their own bytes alive', () => 
 })
 
 test('the messages for a peer that has stalled keep only their own bytes alive', () => {
-  const stream = new BusStream(1)
+  const stream = new BusStream(1, true)
   const message = { ...messageOf(0), payload: Buffer.from('payload'), key: Buffer.from('key') }
   stream.enqueue({ type: 'message', message })
   while (!stream.tick());

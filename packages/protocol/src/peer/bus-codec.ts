@@ -10,15 +10,28 @@ import {
   type BusMessage,
   type BusFrame,
   type PortMessage,
+  type PubSubChannel,
   TOPIC_BYTES_MAX,
   type TopicKind,
   topicKinds,
 } from '../pubsub/bus-message.ts'
 import { unreachable } from '../unreachable.ts'
 
-const busMessageTypes = { message: 1, topic: 2, events: 3, current: 4, request: 5, response: 6 } as const
+const busMessageTypes = {
+  message: 1,
+  topic: 2,
+  events: 3,
+  current: 4,
+  request: 5,
+  response: 6,
+  late: 7,
+  lost: 8,
+  inquiry: 9,
+  skipped: 10,
+} as const
 /** `type u8, stream pos, sequence, count u32`. */
 const HEADER_BYTES = 21
+const ALL_CHANNELS = 0xff_ff_ff_ff
 
 export function encodeBusFrame(frame: BusFrame): Uint8Array {
   const writer = new ByteWriter(HEADER_BYTES)
@@ -52,10 +65,10 @@ export function decodeBusAck(bytes: Uint8Array): BusFrame {
 function writeBusMessage(writer: ByteWriter, busMessage: BusMessage): void {
   writer.u8(busMessageTypes[busMessage.type], 'message type')
   switch (busMessage.type) {
-    case 'message': {
-      const { kind, channel, key, payload } = busMessage.message
-      writer.u8(topicKinds.indexOf(kind), 'kind')
-      writeName(writer, channel, TOPIC_BYTES_MAX)
+    case 'message':
+    case 'late': {
+      const { key, payload } = busMessage.message
+      writeChannel(writer, busMessage.message)
       writeName(writer, key ?? new Uint8Array(0), limits.storedKeyBytes)
       assert.ok(payload.length <= limits.publishedBytes, 'pub/sub payload too large')
       writer.u32(payload.length, 'payload')
@@ -76,6 +89,16 @@ function writeBusMessage(writer: ByteWriter, busMessage: BusMessage): void {
       writer.positive(busMessage.id, 'id')
       writer.u32(busMessage.payload.length, 'payload')
       return writer.raw(busMessage.payload)
+    case 'lost':
+      return undefined
+    case 'inquiry':
+      writer.natural(busMessage.subscriptions, 'subscriptions')
+      return writer.natural(busMessage.heartbeat, 'heartbeat')
+    case 'skipped':
+      writer.natural(busMessage.subscriptions, 'subscriptions')
+      writer.u32(busMessage.channels?.length ?? ALL_CHANNELS, 'channels')
+      for (const channel of busMessage.channels ?? []) writeChannel(writer, channel)
+      return undefined
     default:
       return unreachable(busMessage)
   }
@@ -83,14 +106,10 @@ function writeBusMessage(writer: ByteWriter, busMessage: BusMessage): void {
 
 function readBusMessage(reader: ByteReader): BusMessage {
   switch (reader.u8()) {
-    case busMessageTypes.message: {
-      const kind = readKind(reader)
-      if (kind === 'pattern') return reader.fail('cannot publish to a pattern')
-      const channel = readBytes(reader, reader.u16(), TOPIC_BYTES_MAX)
-      const key = readBytes(reader, reader.u16(), limits.storedKeyBytes)
-      const payload = readBytes(reader, reader.u32(), limits.publishedBytes)
-      return { type: 'message', message: { kind, channel, payload, key: key.length === 0 ? null : key } }
-    }
+    case busMessageTypes.message:
+      return readMessage(reader, 'message')
+    case busMessageTypes.late:
+      return readMessage(reader, 'late')
     case busMessageTypes.topic: {
       const kind = readKind(reader)
       const name = readBytes(reader, reader.u16(), TOPIC_BYTES_MAX)
@@ -108,9 +127,41 @@ function readBusMessage(reader: ByteReader): BusMessage {
       return readPortMessage(reader, 'request')
     case busMessageTypes.response:
       return readPortMessage(reader, 'response')
+    case busMessageTypes.lost:
+      return { type: 'lost' }
+    case busMessageTypes.inquiry:
+      return { type: 'inquiry', subscriptions: reader.natural(), heartbeat: reader.natural() }
+    case busMessageTypes.skipped:
+      return { type: 'skipped', subscriptions: reader.natural(), channels: readChannels(reader) }
     default:
       return reader.fail('unknown cluster bus message type')
   }
+}
+
+function readMessage(reader: ByteReader, type: 'message' | 'late'): BusMessage {
+  const { kind, channel } = readChannel(reader)
+  const key = readBytes(reader, reader.u16(), limits.storedKeyBytes)
+  const payload = readBytes(reader, reader.u32(), limits.publishedBytes)
+  return { type, message: { kind, channel, payload, key: key.length === 0 ? null : key } }
+}
+
+function readChannel(reader: ByteReader): PubSubChannel {
+  const kind = readKind(reader)
+  if (kind === 'pattern') return reader.fail('cannot publish to a pattern')
+  return { kind, channel: readBytes(reader, reader.u16(), TOPIC_BYTES_MAX) }
+}
+
+function readChannels(reader: ByteReader): PubSubChannel[] | null {
+  const count = reader.u32()
+  if (count === ALL_CHANNELS) return null
+  const channels: PubSubChannel[] = []
+  while (channels.length < count) channels.push(readChannel(reader))
+  return channels
+}
+
+function writeChannel(writer: ByteWriter, { kind, channel }: PubSubChannel): void {
+  writer.u8(topicKinds.indexOf(kind), 'kind')
+  writeName(writer, channel, TOPIC_BYTES_MAX)
 }
 
 function readPortMessage(reader: ByteReader, type: PortMessage['type']): PortMessage {

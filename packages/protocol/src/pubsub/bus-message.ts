@@ -7,9 +7,12 @@ export type TopicKind = (typeof topicKinds)[number]
 /** The maximum length of a channel name or pattern. It fits `__keyspace@15__:` followed by the longest key. */
 export const TOPIC_BYTES_MAX = 2_048
 
-export interface ChannelMessage {
+export interface PubSubChannel {
   readonly kind: Exclude<TopicKind, 'pattern'>
   readonly channel: Uint8Array
+}
+
+export interface ChannelMessage extends PubSubChannel {
   readonly payload: Uint8Array
   /** For a keyspace notification, the affected key as it is stored. Null for a message that a client published. */
   readonly key: Uint8Array | null
@@ -24,7 +27,8 @@ export interface PortMessage {
 
 export type BusMessage =
   | PortMessage
-  | { readonly type: 'message'; readonly message: ChannelMessage }
+  /** A `late` message was confirmed to its publisher while the receiver was out of reach. */
+  | { readonly type: 'message' | 'late'; readonly message: ChannelMessage }
   /** The sender now has `count` subscribers of this topic. */
   | { readonly type: 'topic'; readonly kind: TopicKind; readonly name: Uint8Array; readonly count: number }
   /**
@@ -36,6 +40,19 @@ export type BusMessage =
    * Confirms that the sender has seen the receiver start the stream with this number, and has finished sending its own full list of topics.
    */
   | { readonly type: 'current'; readonly stream: number }
+  /** The sender has dropped confirmed messages for the receiver, because its queue was full. */
+  | { readonly type: 'lost' }
+  /**
+   * Asks on which channels the receiver has published without forwarding, since it sent this heartbeat. The sender's topics before it in
+   * the stream cover its first `subscriptions` subscriptions.
+   */
+  | { readonly type: 'inquiry'; readonly subscriptions: number; readonly heartbeat: number }
+  /** Answers the inquiry with the same `subscriptions`. `channels` is null if the sender does not remember all of them. */
+  | {
+      readonly type: 'skipped'
+      readonly subscriptions: number
+      readonly channels: readonly PubSubChannel[] | null
+    }
 
 export type BusFrame =
   /** The frames of a stream are numbered from 1. A higher `stream` number supersedes all earlier streams. */

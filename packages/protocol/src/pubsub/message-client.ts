@@ -6,7 +6,7 @@ import type { ChannelMessage, TopicKind } from './bus-message.ts'
 export interface PubSubListener {
   /** `pattern` is the subscribed pattern that matched. Returns false if the connection does not accept the message. */
   deliver(message: ChannelMessage, pattern: Uint8Array | null): boolean
-  /** Called when the subscriptions were cancelled because the connection's token has lost read access to them. */
+  /** Called when the subscriptions were cancelled because a message cannot be delivered, or the token has lost read access to them. */
   expelled(): void
 }
 
@@ -24,7 +24,7 @@ export interface PubSubClient {
   unsubscribe(kind: TopicKind, names: readonly Uint8Array[]): number[]
   /** Resolves when the current subscriptions have propagated to every reachable node. */
   settled(): Promise<void>
-  /** Resolves with the number of receivers once the message has reached their nodes. Messages are delivered in call order. */
+  /** Resolves with the number of receivers once the message has reached their nodes, or is queued for a node that is out of reach. Messages are delivered in call order. */
   publish(message: ChannelMessage): Promise<number>
   /** Checks a message without sending it. Transactions use this, because they may publish only after they commit. */
   countReceivers(message: ChannelMessage): Promise<number>

@@ -4,14 +4,21 @@ import { type BusMessage, type BusFrame, topicKinds } from '../../src/index.ts'
 import { natural, positive } from './arbitraries.ts'
 
 const bytes = fc.uint8Array({ maxLength: 20 })
+const channel = { kind: fc.constantFrom('channel' as const, 'sharded' as const), channel: bytes }
 const message = fc.record({
-  kind: fc.constantFrom('channel' as const, 'sharded' as const),
-  channel: bytes,
+  ...channel,
   payload: bytes,
   key: fc.option(fc.uint8Array({ minLength: 1, maxLength: 20 })),
 })
 const busMessage: fc.Arbitrary<BusMessage> = fc.oneof(
-  fc.record({ type: fc.constant('message' as const), message }),
+  fc.record({ type: fc.constantFrom('message' as const, 'late' as const), message }),
+  fc.record({ type: fc.constant('lost' as const) }),
+  fc.record({ type: fc.constant('inquiry' as const), subscriptions: natural, heartbeat: natural }),
+  fc.record({
+    type: fc.constant('skipped' as const),
+    subscriptions: natural,
+    channels: fc.option(fc.array(fc.record(channel), { maxLength: 3 })),
+  }),
   fc.record({
     type: fc.constant('topic' as const),
     kind: fc.constantFrom(...topicKinds),

@@ -40,6 +40,11 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
     level: 'warn',
     means: 'the Redis client at `from` left too many messages unread, and was disconnected',
   },
+  redis_subscribers_missed_messages: {
+    level: 'warn',
+    means:
+      '`count` subscribers may have missed messages while `peer` was out of reach, and were disconnected',
+  },
   redis_client_evicted: {
     level: 'warn',
     means:

@@ -419,7 +419,7 @@ const pubsubDefinitions: readonly MetricDefinition[] = [
   pubsubMetric(
     'counter',
     'dropped_total',
-    'Messages dropped because of a broken peer connection or a full buffer',
+    'Messages dropped because a queue was full or a peer was gone',
     'dropped',
   ),
   pubsubMetric(

@@ -276,6 +276,11 @@ export class HeartbeatSender {
     }
   }
 
+  /** Returns the sequence number of the newest heartbeat to the peer. */
+  lastSequence(peer: DirId): number {
+    return this.#pairs.get(peer)?.sequence ?? this.#deps.counterStart ?? 0
+  }
+
   /** Returns when the heartbeat was sent, or null if it is no longer tracked. */
   sentAt(peer: DirId, sequence: number): number | null {
     const pair = this.#pairs.get(peer)

@@ -1,20 +1,11 @@
 // The dashboard of `quorate dev` in Chromium, on real nodes: where its figures come from, what it shows as unknown, and its forms.
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { type Cache, connect } from '@quorate/client'
-import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { binPath } from '../../../../cli/src/bin-path.ts'
-import { freeDevPort, start, until } from '../../../../cli/test/support/shell.ts'
-import { Browser, browserPackages, type BrowserPage, desktop } from '../../../src/real/browser/browser.ts'
-import { INSTALL_MS_MAX, skipWithout } from '../../support/skip.ts'
+import { start } from '../../../../cli/test/support/shell.ts'
+import { sharedBrowser, startDashboardCluster, textsOf, TIMEOUT_MS } from '../../support/dashboard-pages.ts'
 
-const TIMEOUT_MS = 30_000
-
-let browser: Browser | undefined
-
-beforeEach((context) => skipWithout(context, browserPackages), INSTALL_MS_MAX)
-afterAll(() => browser?.close())
+const open = sharedBrowser()
 
 function run(...words: string[]): ReturnType<typeof start> {
   const running = start([process.execPath, binPath, ...words])
@@ -25,46 +16,11 @@ function run(...words: string[]): ReturnType<typeof start> {
   return running
 }
 
-/** Starts `quorate dev` with two shards, and leaves the ports of two more nodes free. */
-async function startDev(nodes: number, ...flags: string[]) {
-  const data = mkdtempSync(path.join(tmpdir(), 'quorate-page-'))
-  onTestFinished(() => rmSync(data, { recursive: true, force: true }))
-  const port = await freeDevPort(nodes + 2)
-  const dev = run(
-    'dev',
-    '--nodes',
-    `${nodes}`,
-    '--shards',
-    '2',
-    '--port',
-    `${port}`,
-    '--data',
-    data,
-    ...flags,
-  )
-  const url = await until(
-    () => (dev.out().includes('ready ') ? /^page (\S+)$/m.exec(dev.err())?.[1] : undefined),
-    () => `no page: ${dev.out()}${dev.err()}`,
-  )
-  const ca = /QUORATE_TLS_CA='([^']+)'/.exec(dev.err())?.[1]
-  const access =
-    ca === undefined ? {} : { tls: { ca }, token: readFileSync(path.join(data, 'token'), 'utf8').trim() }
-  const cache: Cache = await connect(`127.0.0.1:${port}`, { timeout: TIMEOUT_MS, ...access })
-  onTestFinished(() => cache.close())
-  return { data, port, url, cache, nodeUrl: `http://127.0.0.1:${port + 200}/` }
+function startDev(nodes: number, ...flags: string[]) {
+  const ending = new AsyncDisposableStack()
+  onTestFinished(() => ending.disposeAsync(), TIMEOUT_MS)
+  return startDashboardCluster(ending, nodes, ...flags)
 }
-
-async function open(url: string, script = ''): Promise<BrowserPage> {
-  browser ??= await Browser.open()
-  const page = await browser.page(url, desktop, script)
-  onTestFinished(() => page.close())
-  return page
-}
-
-const textsOf = async (page: BrowserPage, selector: string): Promise<unknown> =>
-  page.value(
-    `[...document.querySelectorAll(${JSON.stringify(selector)})].map((one) => one.innerText.replace(/\\s+/g, ' '))`,
-  )
 
 /** Lists the page's actions in `actions`. */
 const recordActions = `{

@@ -33,8 +33,8 @@ let eventsAnsweredAt = 0
 let showsView = false
 /** The reason why the last action was refused. */
 let refusal: string | null = null
-/** True while an action runs. Further actions are ignored, because they refer to the state before it. */
-let isActing = false
+/** The actions that are running. Only a repetition is ignored, because one action may wait for another, such as the start of a node. */
+const runningActions = new Set<string>()
 let timer: number | undefined
 
 async function poll(): Promise<void> {
@@ -116,10 +116,11 @@ function signIn(token: string): void {
 }
 
 async function runAction(path: string): Promise<void> {
-  if (isActing) return draw()
-  isActing = true
-  refusal = await postAction(path)
-  isActing = false
+  if (runningActions.has(path)) return draw()
+  runningActions.add(path)
+  refusal = null
+  refusal = (await postAction(path)) ?? refusal
+  runningActions.delete(path)
   await poll()
 }
 

@@ -9,7 +9,7 @@ export interface ClusterOverview {
   readonly findings: readonly FindingOverview[]
   /** Number of checks performed, or 0 if no node could be queried. */
   readonly checks: number
-  /** The number of shards (excluding the meta group), and how many have a serving leader. Both are 0 if no node could be queried. */
+  /** The number of shards (excluding the meta group), and how many have a serving leader or no slots yet. Both are 0 if no node could be queried. */
   readonly shards: number
   readonly servedShards: number
   /** Sorted by name. */
@@ -88,6 +88,8 @@ export interface SlotMovesOverview {
 }
 
 export interface FindingOverview {
+  /** The name of the check, as in `quorate doctor`. */
+  readonly check: string
   readonly level: 'wrong' | 'advice'
   /** Present if the finding is about one node. */
   readonly node?: string
@@ -130,6 +132,8 @@ export interface ProcessOverview {
   readonly name: string
   /** The action that the page may trigger, or null for a node that was started manually. */
   readonly order: 'kill' | 'start' | null
+  /** How the process ended, and where its log is. Absent unless it has exited without an action of the page. */
+  readonly exit?: string
 }
 
 /** The demo load that the page can switch on. Its counters are reset each time it is switched on. */

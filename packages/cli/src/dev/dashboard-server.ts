@@ -26,6 +26,9 @@ import type { NodeReports, TokenCheck } from './node-reports.ts'
 import type { DevNodes } from './nodes.ts'
 import { DemoLoad } from './demo-load.ts'
 
+/** The plan is unreadable without a majority of the nodes, and the viewer should learn that soon. */
+const PLAN_TIMEOUT_MS = 3000
+
 export interface DevDashboardDeps {
   /** The address to listen on, `127.0.0.1:port`. */
   readonly address: string
@@ -159,7 +162,7 @@ async function executeAction(
     case '/page/add-shard':
       return monitor
         .withClient((cache, call) => addShard(cache, call, Number(query.get('shards'))))
-        .catch(messageOf)
+        .catch((error: unknown) => `while adding a shard: ${messageOf(error)}`)
     case '/page/load':
       if (query.get('on') === 'true') await load.start()
       else load.stop()
@@ -171,7 +174,10 @@ async function executeAction(
 
 /** Adds a shard only to the number of shards that the viewer has seen, so that a repeated request, or a second tab, adds no further one. */
 async function addShard(cache: InspectedClient, call: CallOptions, seen: number): Promise<string | null> {
-  const { basis, slots } = await cache.admin.view(call)
+  const view = await cache.admin.view({ ...call, timeout: PLAN_TIMEOUT_MS }).catch(() => null)
+  if (view === null)
+    return 'no shard was added, because the cluster did not answer; start its stopped nodes, and try again'
+  const { basis, slots } = view
   const shards = slots?.shards.length ?? new Set(cache.shardMap().slots).size
   if (shards !== seen) return `no shard was added, because the cluster now has ${pluralize(shards, 'shard')}`
   await cache.admin.apply({ shards: { do: 'add' } }, { ...call, basis })

@@ -6,8 +6,10 @@ import type { CliContext } from '../context.ts'
 import { fetchReports } from '../one-node/fetch-reports.ts'
 import { operatorPortOf } from '../one-node/operator-ports.ts'
 
-/** The timeout is long because sampling hot keys takes a while. */
-const REPORT_TIMEOUT_MS = 9000
+/** The reports of all nodes wait this long for a node that hangs. */
+const REPORT_TIMEOUT_MS = 3000
+/** Sampling hot keys takes a while, and a slow node must not make a valid token look invalid. */
+const LONG_TIMEOUT_MS = 9000
 
 /** For each check, a cheap report that a node refuses to a token that fails the check. */
 const checkedPaths = { valid: '/events?since=9999-01', admin: '/clients' } as const
@@ -31,14 +33,15 @@ export class NodeReports {
   /** Resolves with the reports of the nodes that respond, and rejects if none does. `nodes` adds those that were started by hand. */
   query(path: string, token: string | null, nodes: readonly ListedNode[]): Promise<readonly unknown[]> {
     const found = nodes.map(operatorPortOf).flatMap((port) => ('address' in port ? [port.address] : []))
-    return this.#fetch([...new Set([...this.#addresses, ...found])], path, token)
+    const timeout = path.startsWith('/hot') ? LONG_TIMEOUT_MS : REPORT_TIMEOUT_MS
+    return this.#fetch([...new Set([...this.#addresses, ...found])], path, token, timeout)
   }
 
   /** Resolves with the verdict of the first node that answers, or else with the last verdict. */
   async admits(token: string, check: TokenCheck): Promise<boolean> {
     const passed = this.#passed[check]
     const verdicts = this.#addresses.map((address) =>
-      this.#fetch([address], checkedPaths[check], token).then(
+      this.#fetch([address], checkedPaths[check], token, LONG_TIMEOUT_MS).then(
         () => true,
         (error: unknown) => {
           if (error instanceof QuorateError && error.code === 'NOT_ALLOWED') return false
@@ -52,14 +55,8 @@ export class NodeReports {
     return isAdmitted
   }
 
-  #fetch(node: readonly string[], path: string, token: string | null): Promise<unknown[]> {
-    const options = {
-      node,
-      timeout: REPORT_TIMEOUT_MS,
-      output: 'json',
-      color: 'never',
-      ...this.#access,
-    } as const
+  #fetch(node: readonly string[], path: string, token: string | null, timeout: number): Promise<unknown[]> {
+    const options = { node, timeout, output: 'json', color: 'never', ...this.#access } as const
     return fetchReports(this.#context, token === null ? options : { ...options, viewerToken: token }, path)
   }
 }

@@ -52,10 +52,14 @@ export class DevNodes {
 
   /** Returns the action that the dashboard can offer for each node. */
   processStates(): ProcessOverview[] {
-    return this.#plan.map((node) => ({
-      name: node.id,
-      order: this.#isAlive(node.id) ? 'kill' : runningNodes([node]).length > 0 ? null : 'start',
-    }))
+    return this.#plan.map((node) => {
+      const ended = this.#killed.has(node.id) ? null : this.#processes.get(node.id)?.ended
+      return {
+        name: node.id,
+        order: this.#isAlive(node.id) ? 'kill' : runningNodes([node]).length > 0 ? null : 'start',
+        ...(ended && { exit: `${node.id} has exited (${ended}), see ${node.logFile}` }),
+      }
+    })
   }
 
   /** Kills a node with SIGKILL. Returns an error message, or null on success. */

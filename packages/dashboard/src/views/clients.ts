@@ -1,4 +1,5 @@
 // The clients view: the open connections, those with the most requests first.
+import { useEffect, useState } from 'preact/hooks'
 import { type ClientsReport, pluralize } from '@quorate/inspection/browser'
 import { fetchClients } from '../api.ts'
 import { formatDuration, formatInteger } from '../format.ts'
@@ -39,10 +40,17 @@ const columns: readonly Column<Client>[] = [
   { title: 'Age', kind: 'number', cell: ({ connectedMsAgo }) => formatDuration(connectedMsAgo) },
 ]
 
-export function Clients({ now, query: { filter = '' }, picture }: ViewProps): Markup | null {
+export function Clients({ now, query: { filter = '' }, picture }: ViewProps): Markup {
   // The page's polls trigger the requests, so polling stops while the tab is hidden.
-  const { data, error } = useRequest(fetchClients, [Math.floor(now / REFRESH_MS)])
-  if (data === undefined) return errorBanner(error)
+  const due = Math.floor(now / REFRESH_MS)
+  const [round, setRound] = useState(due)
+  const { data, error, isLoading } = useRequest(fetchClients, [round])
+  // A new request would discard the answer of the running one, so a slow node would keep the view blank.
+  useEffect(() => {
+    if (!isLoading) setRound(due)
+  }, [due, isLoading])
+  if (data === undefined)
+    return errorBanner(error) ?? html`<p class="note" aria-busy="true">Asking the nodes…</p>`
   const total = data.reduce((sum, { connections }) => sum + connections, 0)
   const shown = data
     .flatMap(({ node, clients }) => clients.map((client) => ({ node, ...client })))

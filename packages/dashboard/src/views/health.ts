@@ -14,9 +14,20 @@ export function verdict(picture: ClusterOverview): Markup {
   </div>`
 }
 
-export function findingItem({ level, what, means, do: remedy }: FindingOverview): Markup {
+/** A title is no key, because it has figures that change. The item would then close, and lose the focus. */
+export function findingItems(findings: readonly FindingOverview[]): Markup[] {
+  const counts = new Map<string, number>()
+  return findings.map((finding) => {
+    const subject = [finding.level, finding.check, finding.node].join()
+    const earlier = counts.get(subject) ?? 0
+    counts.set(subject, earlier + 1)
+    return findingItem(finding, `${subject},${earlier}`)
+  })
+}
+
+function findingItem({ level, what, means, do: remedy }: FindingOverview, key: string): Markup {
   const { before, command, after } = adviceOf(remedy)
-  return html`<li key=${what} class="finding">
+  return html`<li key=${key} class="finding">
     <details open=${level === 'wrong'}>
       <summary>
         ${level === 'wrong' ? badge('Problem', 'bad') : badge('Advice', 'info')}<b>${literal(what)}</b>

@@ -5,7 +5,7 @@ import { describeMissingReports } from '../nodes.ts'
 import { linkTo } from '../route.ts'
 import { cacheCharts } from './charts.ts'
 import { eventText, eventTime } from './events.ts'
-import { findingItem } from './health.ts'
+import { findingItems } from './health.ts'
 import { literal, missingNote, Panel, type ViewProps } from './parts.ts'
 import { Tiles } from './tiles.ts'
 import { TopologyPicture } from './topology.ts'
@@ -21,7 +21,7 @@ export function Overview(props: ViewProps): Markup {
       <${TopologyPicture} ...${props} />
       <${Panel} title=${title} aside=${html`<a href=${linkTo('events')}>All events</a>`}>
         <ul class="feed" tabindex="0" aria-label=${title}>
-          ${picture.findings.map(findingItem)}
+          ${findingItems(picture.findings)}
           ${foldRepeats(mergeEvents(eventReports ?? []))
             .slice(0, EVENTS_SHOWN)
             .map(

@@ -30,14 +30,15 @@ export function TopologyPicture(props: ViewProps): Markup {
   const isLarge = nodes.length > NODES_MAX
   const busiest = Math.max(1, ...nodes.map((node) => operationsOf(node) ?? 0))
   const labels = isLarge ? { follower: 'idle', leader: 'busy', trouble: 'in trouble' } : copyLabels
+  const canAdd = slotMoves === null && shards > 0
   const addShard = (): void => {
     const question = `Add a shard to the ${shards} that the cluster has? Slots and their keys will move to it.`
-    if (confirm(question)) props.onAction(`add-shard?shards=${shards}`)
+    if (canAdd && confirm(question)) props.onAction(`add-shard?shards=${shards}`)
   }
   const aside = html`<ul class="legend">
       ${Object.entries(labels).map(([state, label]) => html`<li><span class=${`copy ${state}`}></span>${label}</li>`)}
     </ul>
-    ${demo !== undefined && html`<button type="button" id="add-shard" class="small" disabled=${slotMoves !== null || shards === 0} onClick=${onSingleClick(addShard)}>Add shard</button>`}`
+    ${demo !== undefined && html`<button type="button" id="add-shard" class="small" aria-disabled=${!canAdd} onClick=${onSingleClick(addShard)}>Add shard</button>`}`
   return html`<${Panel}
     title=${`${pluralize(nodes.length, 'node')}, ${shards === 0 ? 'shards unknown' : pluralize(shards, 'shard')}`}
     aside=${aside}

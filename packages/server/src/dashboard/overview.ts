@@ -31,17 +31,20 @@ export function buildOverview(
   // only mislead.
   const missesPlan =
     reportsMissingPlan && info.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
-  const found = runChecks(info).filter(({ check }) => missesPlan || check !== 'plan is seen')
+  const starting = startingShards(info)
+  const findings = runChecks(withoutShards(info, starting)).filter(
+    ({ check }) => missesPlan || check !== 'plan is seen',
+  )
   const placement = placementOf(info)
   const shards = info.shards.filter(({ group }) => group !== META_GROUP)
   const shortOfSpace = new Set(fullDisks(info).map(({ node }) => node))
   const drains = drainStates(info.nodes)
   return {
     askAgainMs: Math.max(POLL_INTERVAL_MS, info.nodes.length * POLL_INTERVAL_MS_PER_NODE),
-    findings: found.map(({ check: _check, ...finding }) => finding),
+    findings,
     checks: Object.keys(checks).length,
     shards: shards.length,
-    servedShards: shards.filter(({ leader }) => leader !== null).length,
+    servedShards: shards.filter(({ group, leader }) => leader !== null || starting.has(group)).length,
     totals: placement.some(({ keys }) => keys !== null) ? cacheTotals(info.nodes, info.map) : null,
     activity,
     history,
@@ -58,6 +61,32 @@ export function buildOverview(
         ...(shortOfSpace.has(node.id) && { isDiskShort: true }),
       }
     }),
+  }
+}
+
+/** Returns the shards that have no slots and no leader, as a new shard has for a moment. No key depends on them. */
+function startingShards({ map, nodes, shards }: ClusterInfo): Set<number> {
+  const owners = new Set(map.slots)
+  // While the cluster forms, the keys of the unassigned slots wait for these shards.
+  if (owners.has(0)) return new Set()
+  const failed = nodes.flatMap((node) =>
+    node.shards.filter(({ state }) => state === 'stopped' || state === 'condemned').map(({ group }) => group),
+  )
+  const groups = shards
+    .filter(({ leader, slots }) => leader === null && slots === 0)
+    .map(({ group }) => group)
+  return new Set(groups).difference(new Set([META_GROUP, ...owners, ...failed]))
+}
+
+function withoutShards(info: ClusterInfo, groups: ReadonlySet<number>): ClusterInfo {
+  const isKept = ({ group }: { readonly group: number }): boolean => !groups.has(group)
+  return {
+    ...info,
+    map: { ...info.map, groups: info.map.groups.filter(isKept) },
+    nodes: info.nodes.map((node) =>
+      node.state === 'unreachable' ? node : { ...node, shards: node.shards.filter(isKept) },
+    ),
+    shards: info.shards.filter(isKept),
   }
 }
 
@@ -80,6 +109,7 @@ function nodeOverview(node: NodeStatus, rates: NodeFigures): NodeOverview {
 /** Returns the overview to show while no node is reachable. */
 export function unreachableOverview(names: readonly string[], reason: string): SharedOverview {
   const finding: FindingOverview = {
+    check: 'nodes answer',
     level: 'wrong',
     what: 'no node is reachable',
     means: reason,

@@ -13,6 +13,7 @@ export const withFullDisk = (real: ClusterOverview): ClusterOverview => ({
   nodes: real.nodes.map((node, index) => ({ ...node, isDiskFull: index === 1 })),
   findings: [
     {
+      check: 'disks have space',
       level: 'wrong',
       what: 'the disk of n2 is full',
       means: 'the shards it leads refuse writes, and it accepts no new replicas',
@@ -62,6 +63,7 @@ export function withManyNodes({ demo: _demo, ...real }: ClusterOverview, turn: n
     memoryBytesMax: null,
   }))
   const finding = {
+    check: 'nodes serve',
     level: 'wrong',
     what: `${nameOf(RECOVERING)} is recovering`,
     means: 'it is not serving requests yet',

@@ -54,6 +54,8 @@ export interface ShownValue {
 export interface MemberPage {
   /** The number of members in the whole collection. */
   readonly length: number
+  /** The number of members on the earlier pages. */
+  readonly offset: number
   readonly columns: readonly string[]
   readonly rows: readonly (readonly string[])[]
   /** The cursor of the next page, or null after the last. */

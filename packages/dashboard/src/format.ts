@@ -48,14 +48,18 @@ export function adviceOf(sentence: string): Advice {
   return { before: sentence.slice(0, start), command, after: sentence.slice(start + command.length) }
 }
 
-/** Formats a duration: `45 s`, `12 min`, `3 h`, `5 d`, or `–` for none. */
+/** Formats a duration: `45 s`, `12 min 5 s`, `3 h`, `2 d 13 h`, or `–` for none. */
 export function formatDuration(ms: number | null): string {
   if (ms === null) return '–'
-  const seconds = ms / 1000
-  if (seconds < 120) return `${Math.ceil(seconds)} s`
-  if (seconds < 7200) return `${Math.round(seconds / 60)} min`
-  return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} d`
+  const seconds = Math.ceil(ms / 1000)
+  if (seconds < 120) return `${seconds} s`
+  if (seconds < 3600) return twoUnits(seconds, 's', 60, 'min')
+  const minutes = Math.round(seconds / 60)
+  return minutes < 1440 ? twoUnits(minutes, 'min', 60, 'h') : twoUnits(Math.round(minutes / 60), 'h', 24, 'd')
 }
+
+const twoUnits = (count: number, unit: string, factor: number, larger: string): string =>
+  `${Math.floor(count / factor)} ${larger}${count % factor === 0 ? '' : ` ${count % factor} ${unit}`}`
 
 /** Returns the ttl that is left at `now` of an entry that had `leftMs` at `readAt`. Null is no ttl. */
 export const leftAt = (now: number, readAt: number, leftMs: number | null): number | null =>

@@ -47,6 +47,8 @@ test('a remaining time is shown in a single unit, and never rounded down to 0', 
     '3 h',
     '5 d',
   ])
+  const mixed = [725_000, 3_599_001, 12_000_000, 86_399_000, 61 * 3_600_000 - 500]
+  expect(mixed.map(formatDuration)).toEqual(['12 min 5 s', '1 h', '3 h 20 min', '1 d', '2 d 13 h'])
   expect(formatDuration(null)).toBe('–')
 })
 

@@ -145,18 +145,20 @@ function valueBlock({ format, text, isCut }: ShownValue): Markup {
     ${isCut && html`<footer class="note">${'This is only the beginning. "quorate get" prints the whole value.'}</footer>`}`
 }
 
-function memberTable({ length, columns: titles, rows, next }: MemberPage, query: Query): Markup {
+function memberTable({ length, offset, columns: titles, rows, next }: MemberPage, query: Query): Markup {
   const columns = titles.map((title, at): Column<readonly string[]> => ({
     title,
     cell: (row) => literal(row[at] ?? ''),
     ...(at === titles.length - 1 && { kind: 'wide' }),
   }))
+  const shown =
+    rows.length === 0 ? '0' : `${formatInteger(offset + 1)}–${formatInteger(offset + rows.length)}`
   return html`<div class="members" key=${rows[0]?.[0]}>${table('Members', columns, rows)}</div>
     <${Pager}
       key="pager"
       cursor=${query['from'] ?? ''}
       next=${next}
-      status=${`${rows.length} of ${formatInteger(length)}`}
+      status=${`${shown} of ${formatInteger(length)}`}
       linkOf=${(from: string) => linkTo('keys', { ...query, from })}
     />`
 }

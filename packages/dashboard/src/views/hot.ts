@@ -25,7 +25,12 @@ export function Hot({ picture, query: { prefix = '' } }: ViewProps): Markup {
       <p class="note" role="status">
         ${isLoading ? `Counting for ${SECONDS} seconds…` : data && describeCount(data)}
       </p>
-      <button type="button" class="primary" disabled=${isLoading} onClick=${() => setRound(round + 1)}>
+      <button
+        type="button"
+        class="primary"
+        aria-disabled=${isLoading}
+        onClick=${() => isLoading || setRound(round + 1)}
+      >
         Count again
       </button>
     </div>

@@ -14,9 +14,30 @@ export function Pager({ cursor, next, status, linkOf }: PagerProps): Markup {
   // Cursors only lead forward, so the way back is known only for pages that the user has passed.
   const previous = useRef(new Map<string, string>()).current
   const back = previous.get(cursor)
+  const remember = (): unknown => next !== null && next !== cursor && previous.set(next, cursor)
+  // A link stays at the end of the list, without its address, because removing it would lose the focus.
+  const link = (rel: string, text: string, to: string | null): Markup =>
+    html`<a
+      class="button small"
+      role="link"
+      tabindex="0"
+      rel=${rel}
+      href=${to === null ? undefined : linkOf(to)}
+      aria-disabled=${to === null}
+      onClick=${rel === 'next' ? remember : undefined}
+      >${text}</a
+    >`
   return html`<footer>
     <span class="note" role="status">${status}</span>
-    ${cursor !== '' && html`<a class="button small" rel="prev" href=${linkOf(back ?? '')}>${back === undefined ? 'First' : 'Previous'}</a>`}
-    ${next !== null && html`<a class="button small" rel="next" href=${linkOf(next)} onClick=${() => next !== cursor && previous.set(next, cursor)}>Next</a>`}
+    ${
+      (cursor !== '' || next !== null || previous.size > 0) && [
+        link(
+          'prev',
+          cursor !== '' && back === undefined ? 'First' : 'Previous',
+          cursor === '' ? null : (back ?? ''),
+        ),
+        link('next', 'Next', next),
+      ]
+    }
   </footer>`
 }

@@ -1,8 +1,11 @@
 // @vitest-environment happy-dom
 // Renders every view of `viewTitles` for every scene, because the compiler cannot check the props in `htm` templates.
+import { h, render } from 'preact'
+import { act } from 'preact/test-utils'
 import { describe, expect, test, vi } from 'vitest'
 import { type ViewName, viewTitles } from '../../src/route.ts'
-import { element, flaws, show, texts } from '../support/browser.ts'
+import { Clients } from '../../src/views/clients.ts'
+import { element, flaws, serve, show, texts } from '../support/browser.ts'
 import { node } from '../fixtures.ts'
 import { details, nothingHot, row, type Scene, scenes, shard, well } from '../support/scenes.ts'
 
@@ -267,7 +270,13 @@ test('the key browser marks entries that are invalidated, stale or unchecked, bu
 })
 
 test('the key browser links to the neighbouring pages of keys and of members', async () => {
-  const members = { length: 250, columns: ['Field', 'Value'], rows: [['name', 'Ada']], next: 'm2' }
+  const members = {
+    length: 250,
+    offset: 50,
+    columns: ['Field', 'Value'],
+    rows: [['name', 'Ada']],
+    next: 'm2',
+  }
   const rows = Array.from({ length: 100 }, (_, at) => row(`user:${at}`))
   const entries = { rows, next: 'k2', scanned: 400, progress: 0.25 }
   await show(
@@ -276,7 +285,7 @@ test('the key browser links to the neighbouring pages of keys and of members', a
   )
   expectContent({
     '.members tbody tr': ['name | Ada'],
-    footer: ['100 keys of 400 scanned · 25 % of the slots searched First Next', '1 of 250 First Next'],
+    footer: ['100 keys of 400 scanned · 25 % of the slots searched First Next', '51–51 of 250 First Next'],
   })
   expect([...document.querySelectorAll('a[rel]')].map((link) => link.getAttribute('href'))).toEqual([
     '#/keys?key=ab&from=m1',
@@ -284,6 +293,17 @@ test('the key browser links to the neighbouring pages of keys and of members', a
     '#/keys?cursor=k1&key=ab',
     '#/keys?cursor=k1&key=ab&from=m2',
   ])
+})
+
+test('the clients view waits for a slow answer, instead of asking again', async () => {
+  serve({})
+  const slow = vi.fn<typeof fetch>(() => new Promise(() => undefined))
+  vi.stubGlobal('fetch', slow)
+  for (const later of [10_000, 20_000]) {
+    const props = { picture: well, query: {}, now: Date.now() + later }
+    await act(() => render(h(Clients as () => null, props), document.body))
+  }
+  expect(slow).toHaveBeenCalledOnce()
 })
 
 test('the bar of the room for writes is short if little room is left', async () => {

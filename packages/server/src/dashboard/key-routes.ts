@@ -64,8 +64,8 @@ async function open(query: URLSearchParams, monitor: ClusterMonitor): Promise<Ht
   const key = Buffer.from(id, 'hex')
   if (!/^(?:[\da-f]{2})+$/.test(id) || exceedsKeyLimit(key))
     return textReply(400, 'id must be a key in hexadecimal')
-  const from = query.get('from') || '0'
-  if (!/^\d{1,20}(?:-\d{1,20})?$/.test(from))
+  const from = query.get('from') || '0_0'
+  if (!/^\d{1,20}(?:-\d{1,20})?_\d{1,15}$/.test(from))
     return textReply(400, 'from must be the cursor of an earlier page')
   return toReply(monitor.withClient((cache, call) => openEntry(entryClient(cache), call, key, from)))
 }

@@ -95,13 +95,18 @@ const readers: Readonly<Record<CollectionType, MemberReader>> = {
   },
 }
 
-/** `from` is the `next` of an earlier page, or `0`. Rejects with the command's error, for example if the key has changed its type. */
+/**
+ * `cursor` is the `next` of an earlier page, or `0_0`: the start of the range, and the number of members before it. Rejects with the
+ * command's error, for example if the key has changed its type.
+ */
 export async function readMembers(
   client: Pick<RawClient, 'runProgram'>,
   key: Uint8Array,
   { type, length }: CollectionHeader,
-  from: string,
+  cursor: string,
 ): Promise<MemberPage> {
+  const [from = '0', passed] = cursor.split('_')
+  const offset = Number(passed)
   const { columns, command, page } = readers[type]
   const database = databaseOf(key)
   const name = Buffer.from(key.subarray(prefixOf(database).length))
@@ -116,7 +121,8 @@ export async function readMembers(
     const [reply] = outcome.replies
     if (reply instanceof ErrorReply) throw new Error(reply.text)
     const { rows, next } = page(listOf(reply), range)
-    return { length, columns, rows: rows.map((row) => row.map(textOf)), next }
+    const texts = rows.map((row) => row.map(textOf))
+    return { length, offset, columns, rows: texts, next: next && `${next}_${offset + rows.length}` }
   }
   throw new Error('the members are too large to show')
 }

@@ -13,9 +13,10 @@ test('the dashboard shows the beginning of a member that only a large program ca
     return { type: 'program', status: 'replied', reply }
   }
   const header = { type: 'list', id: new Uint8Array(8), length: 3, pageBytes: 4_000_000 } as const
-  expect(await readMembers({ runProgram }, Buffer.from('jobs'), header, '1')).toMatchObject({
+  expect(await readMembers({ runProgram }, Buffer.from('jobs'), header, '1_1')).toMatchObject({
     rows: [['1', `${'x'.repeat(1_000)}…`]],
-    next: '2',
+    offset: 1,
+    next: '2_2',
   })
   expect(largeReads).toEqual(['LRANGE jobs 1 1'])
 })

@@ -1,6 +1,6 @@
 // HTTP client for the page's server. The token is kept in session storage, so closing the tab discards it.
 import type { ClientsReport, EventsReport, HotResponse } from '@quorate/inspection/browser'
-import type { EntryDetails, EntryPage } from './entries.ts'
+import type { EntryDetails, EntryPage, StoreCount } from './entries.ts'
 import type { ClusterOverview } from './overview.ts'
 import type { Query } from './route.ts'
 
@@ -47,6 +47,9 @@ function fetchWithKey<T>(path: string, parameters: Query): Promise<T> {
   const query = new URLSearchParams(parameters).toString()
   return query.length <= QUERY_LENGTH_MAX ? fetchJson(`${path}?${query}`) : fetchJson(path, query)
 }
+
+/** Resolves with the stores that hold keys, or with null while a shard is still counting. */
+export const fetchStores = (): Promise<readonly StoreCount[] | null> => fetchJson('stores')
 
 export const fetchClients = (): Promise<readonly ClientsReport[]> => fetchJson('clients')
 

@@ -11,6 +11,12 @@ export interface EntryPage {
   readonly progress: number | null
 }
 
+export interface StoreCount {
+  readonly database: number
+  /** Locks and internal keys do not count. */
+  readonly keys: number
+}
+
 export interface EntryRow {
   /** The stored key, in hexadecimal. */
   readonly id: string
@@ -36,8 +42,8 @@ export interface EntryDetails extends EntryRow {
   readonly version: number
   readonly slot: number
   readonly shard: number
-  /** True if the entry is never evicted. */
-  readonly isPinned: boolean
+  /** True if a full shard, or a full database, may evict the entry. */
+  readonly isEvictable: boolean
   readonly tags: readonly string[]
   /** Null for a collection, and while `getOrSet` loads the value. */
   readonly value: ShownValue | null

@@ -1,6 +1,6 @@
 // One entry of the key browser: its facts, and its value or a page of its members.
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { humanBytes } from '@quorate/inspection/browser'
+import { databaseLabel, FIRST_PINNED, humanBytes, selectedNumber } from '@quorate/inspection/browser'
 import { fetchEntry } from '../api.ts'
 import type { EntryDetails, EntryRow, MemberPage, ShownValue, TagStatus } from '../entries.ts'
 import { formatInteger, formatTtl, leftAt, timeOfDay } from '../format.ts'
@@ -94,26 +94,35 @@ export function EntryView({ query, now }: EntryProps): Markup {
     </header>
     ${errorBanner(error)}
     ${data === null && emptyState('This key does not exist', 'It may have expired, or been deleted or evicted.')}
-    ${data && facts({ ...data, leftMs }, readAt)} ${data?.value && valueBlock(data.value)}
+    ${data && facts({ ...data, leftMs }, readAt)} ${data?.value && valueBlock(data.value, data)}
     ${mark && html`<footer class="note">${mark.note}</footer>`}
     ${data?.members && memberTable(data.members, query)}
     ${data?.type === 'loading' && emptyState('No value yet', 'A client is loading it with getOrSet.')}
-    ${data && isTooLarge(data) && emptyState('Too large to show', 'Read it with quorate get.')}
+    ${data && isTooLarge(data) && emptyState('Too large to show', `${readerOf(data)} prints it.`)}
   </section>`
+}
+
+/** Names the command that reads the whole value. `--db` reaches only the databases of the plain port. */
+function readerOf({ database }: EntryRow): string {
+  if (database === 0) return '"quorate get KEY"'
+  return database < FIRST_PINNED
+    ? `"GET KEY" in database ${database} of the Redis cluster port`
+    : `"quorate get --db ${selectedNumber(database)} KEY"`
 }
 
 const isTooLarge = ({ type, value }: EntryDetails): boolean =>
   type === 'large value' || (type === 'compressed' && value === null)
 
 function facts(entry: EntryDetails, readAt: number): Markup {
-  const { leftMs, version, shard, slot, isPinned, tags } = entry
+  const { leftMs, version, shard, slot, isEvictable, tags } = entry
   const pairs = {
+    Store: databaseLabel(entry.database),
     Size: humanBytes(entry.bytes),
     TTL: formatTtl(leftMs),
     Version: version,
     Shard: shard,
     Slot: slot,
-    Evictable: isPinned ? 'no' : 'yes',
+    Evictable: isEvictable ? 'yes' : 'no',
     'Read at': timeOfDay(readAt / 1000),
     ...(tags.length > 0 && {
       Tags: tags.map((tag) => html`<span class="badge">${literal(tag)}</span>`),
@@ -130,7 +139,7 @@ function facts(entry: EntryDetails, readAt: number): Markup {
   </dl>`
 }
 
-function valueBlock({ format, text, isCut }: ShownValue): Markup {
+function valueBlock({ format, text, isCut }: ShownValue, row: EntryRow): Markup {
   const content =
     format === 'json'
       ? formatJson(text).map((token) =>
@@ -142,7 +151,7 @@ function valueBlock({ format, text, isCut }: ShownValue): Markup {
         ? hexDump(text)
         : literal(text, true)
   return html`<pre class=${format} tabindex="0" role="region" aria-label="Value">${content}</pre>
-    ${isCut && html`<footer class="note">${'This is only the beginning. "quorate get" prints the whole value.'}</footer>`}`
+    ${isCut && html`<footer class="note">${`This is only the beginning. ${readerOf(row)} prints the whole value.`}</footer>`}`
 }
 
 function memberTable({ length, offset, columns: titles, rows, next }: MemberPage, query: Query): Markup {

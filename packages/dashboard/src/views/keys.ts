@@ -1,7 +1,7 @@
 // The key browser: a search, a page of keys, and the chosen entry beside them.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { databaseLabel, FIRST_PINNED, humanBytes, pluralize } from '@quorate/inspection/browser'
-import { fetchEntries } from '../api.ts'
+import { fetchEntries, fetchStores } from '../api.ts'
 import type { EntryPage, EntryRow } from '../entries.ts'
 import { formatInteger, formatTtl, leftAt, percent } from '../format.ts'
 import { html, type Markup } from '../html.ts'
@@ -32,24 +32,13 @@ interface BrowserProps {
 
 export const Keys = ({ picture, query, now }: ViewProps): Markup =>
   picture.showsKeys
-    ? html`<${KeyBrowser}
-        query=${query}
-        now=${now}
-        firstDatabase=${picture.totals?.databases[0]?.database}
-      />`
+    ? html`<${KeyBrowser} query=${{ db: 'all', ...query }} now=${now} />`
     : html`<div class="panel">
         ${emptyState('Keys are hidden', 'Without tokens, a node shows keys only on its own machine, or through ssh -L.')}
       </div>`
 
-/** Opens the first database of the plain port that is in use, or else the keys of Quorate's client. */
-function KeyBrowser({
-  query,
-  now,
-  firstDatabase,
-}: BrowserProps & { readonly firstDatabase: number | undefined }): Markup {
-  // The choice stays while the browser is open, although databases fill and empty.
-  const [opened] = useState(String(firstDatabase ?? ''))
-  const { db = opened, cursor = '', key = '' } = query
+function KeyBrowser({ query, now }: BrowserProps): Markup {
+  const { db = '', cursor = '', key = '' } = query
   const match = escapeSearch(query['match'] ?? '')
   const [typed, setTyped] = useState(match)
   const [round, setRound] = useState(0)
@@ -58,6 +47,13 @@ function KeyBrowser({
     (onProgress) => fillPage((from) => fetchEntries({ db, match, cursor: from }), cursor, onProgress),
     [db, match, cursor, round],
   )
+  // The choices go without counts if the request fails, as it does for a token with a prefix.
+  const { data: stores } = useRequest(fetchStores, [db, match, round])
+  const choice = (number: number): Markup => {
+    const keys = stores?.find(({ database }) => database === number)?.keys
+    const count = keys === undefined ? '' : ` (${formatInteger(keys)} ${keys === 1 ? 'key' : 'keys'})`
+    return html`<option value=${String(number)}>${databaseLabel(number) + count}</option>`
+  }
   useFocusAfterClose(key)
   const search = (event: Event): void => {
     event.preventDefault()
@@ -68,8 +64,8 @@ function KeyBrowser({
     location.assign(linkTo('keys', { db: currentTarget.value, match: typed }))
   return html`<form class="search" role="search" onSubmit=${search}>
       <select aria-label="Database" value=${db || '0'} onChange=${chooseDatabase}>
-        ${DATABASES.map((number) => html`<option value=${String(number)}>${databaseLabel(number)}</option>`)}
         <option value="all">All keys</option>
+        ${DATABASES.map(choice)}
       </select>
       <input
         type="search"

@@ -199,7 +199,7 @@ export const details = (fields: Partial<EntryDetails> = {}): EntryDetails => ({
   version: 41,
   slot: 77,
   shard: 2,
-  isPinned: false,
+  isEvictable: true,
   tags: ['users'],
   value: { format: 'json', text: '{"name":"Ada"}', isCut: false },
   members: null,

@@ -246,7 +246,7 @@ test('the key browser shows the facts and the value of the chosen key', async ()
   expectContent({
     '[aria-current=true]': ['user:1'],
     '.entry h2': ['object user:1'],
-    '.facts dd': ['2.0 KiB', '10 min', '41', '2', '77', 'yes', anyText, 'users'],
+    '.facts dd': ['Quorate clients', '2.0 KiB', '10 min', '41', '2', '77', 'yes', anyText, 'users'],
     '[aria-label=Value]': ['{ "name" : "Ada" }'],
   })
 })
@@ -288,10 +288,10 @@ test('the key browser links to the neighbouring pages of keys and of members', a
     footer: ['100 keys of 400 scanned · 25 % of the slots searched First Next', '51–51 of 250 First Next'],
   })
   expect([...document.querySelectorAll('a[rel]')].map((link) => link.getAttribute('href'))).toEqual([
-    '#/keys?key=ab&from=m1',
-    '#/keys?cursor=k2&key=ab&from=m1',
-    '#/keys?cursor=k1&key=ab',
-    '#/keys?cursor=k1&key=ab&from=m2',
+    '#/keys?db=all&key=ab&from=m1',
+    '#/keys?db=all&cursor=k2&key=ab&from=m1',
+    '#/keys?db=all&cursor=k1&key=ab',
+    '#/keys?db=all&cursor=k1&key=ab&from=m2',
   ])
 })
 
@@ -353,13 +353,13 @@ test('the frame keeps the last data and says why if the server has stopped answe
 })
 
 describe('the databases of the plain port', () => {
-  test('the key browser opens the first database in use, and offers the numbers of both ports', async () => {
+  test('the key browser opens on all keys, and offers the numbers of both ports', async () => {
     const requests = await show('#/keys', answering({}))
-    expect(requests).toContainEqual(expect.stringContaining('page/entries?db=16&'))
+    expect(requests).toContainEqual(expect.stringContaining('page/entries?db=all&'))
     const numbers = Array.from({ length: 16 }, (_, number) => `db ${number}`)
     const ofCluster = numbers.slice(1).map((one) => `cluster ${one}`)
     expectContent({
-      option: [...numbers, 'Quorate clients', ...ofCluster, 'All keys'],
+      option: ['All keys', ...numbers, 'Quorate clients', ...ofCluster],
       'option[value="16"]': ['db 0'],
     })
   })

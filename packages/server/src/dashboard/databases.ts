@@ -1,13 +1,33 @@
-// Maps stored keys to the Redis databases that the key browser offers. Database 0 also holds the keys of native clients.
-import { DATABASES, prefixOf } from '@quorate/redis-commands'
-import { databaseOfKey, FILL_LEASE_PREFIX, isTagStateKey, startsWith } from '@quorate/protocol'
+// What the key browser needs to know of the stores: the cache, which is database 0, and the other Redis databases.
+import {
+  evictionPolicyOf,
+  FILL_LEASE_PREFIX,
+  isDataKind,
+  isTagStateKey,
+  keyKindOf,
+  pinnedDatabaseOf,
+  type RedisSettings,
+  type ScannedEntry,
+  startsWith,
+  withoutDatabase,
+} from '@quorate/protocol'
+import { DATABASES } from '@quorate/redis-commands'
 
-/** The key prefix of each database, by its number. */
-export const databasePrefixes: readonly Uint8Array[] = Array.from({ length: DATABASES }, (_, number) =>
-  prefixOf(number),
+/** The cache, the databases of the plain port, and those of the cluster port, which are the slowest to search and the least used. */
+export const SEARCH_ORDER: readonly number[] = Array.from(
+  { length: DATABASES },
+  (_, at) => (DATABASES - at) % DATABASES,
 )
-
-export const databaseOf = (key: Uint8Array): number => Math.max(0, databaseOfKey(key))
 
 export const isInternalKey = (key: Uint8Array): boolean =>
   startsWith(key, FILL_LEASE_PREFIX) || isTagStateKey(key)
+
+/** All keys of the plain port are pinned, and their database's policy decides (docs/internals/eviction.md). */
+export function isEvictable({ key, value, expiresAt, pinned }: ScannedEntry, redis: RedisSettings): boolean {
+  if (pinned !== true) return true
+  const database = pinnedDatabaseOf(key)
+  const policy = database === undefined ? 'noeviction' : evictionPolicyOf({ redis }, database.number)
+  if (policy === 'noeviction' || (policy === 'volatile-lru' && expiresAt === 0)) return false
+  const isLock = redis.lockPrefixes?.some((prefix) => startsWith(withoutDatabase(key), Buffer.from(prefix)))
+  return isDataKind(keyKindOf(key, value)) && isLock !== true
+}

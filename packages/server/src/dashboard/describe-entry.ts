@@ -16,9 +16,10 @@ import {
   isPlaceholder,
   limits,
   type ScannedEntry,
+  storeOfKey,
   type Value,
+  withoutDatabase,
 } from '@quorate/protocol'
-import { databaseOf, databasePrefixes } from './databases.ts'
 
 /** The maximum number of characters of a value that are sent to the page. */
 const VALUE_MAX = 16_384
@@ -26,13 +27,12 @@ const INTEGER_BYTES = 8
 
 /** `t` is the time of the read on the log clock. */
 export function entryRow({ key, value, expiresAt }: ScannedEntry, t: number): EntryRow {
-  const database = databaseOf(key)
-  const name = key.subarray(databasePrefixes[database]?.length)
+  const name = withoutDatabase(key)
   return {
     id: Buffer.from(key).toString('hex'),
     name: bytesText(name),
     isBinary: !isUtf8(name),
-    database,
+    database: storeOfKey(key),
     type: decode(value).type,
     bytes: value.type === 'integer' ? INTEGER_BYTES : sizeOf(value.bytes),
     leftMs: expiresAt === 0 ? null : Math.max(0, expiresAt - t),

@@ -2,8 +2,9 @@
 //
 // Each batch of about 50 keys is sorted, but the batches follow the order of shards and slots. A search says each second how far it got,
 // and pauses after 15 s until the user presses `Next`. A pattern is slower than a prefix, because it reads every key that matches up to
-// the first wildcard. Database 0 also holds the keys of native clients, and `All keys` covers all databases, fill leases and the state of
-// tags.
+// the first wildcard. Database 0 also holds the keys of native clients. `All keys` searches one store after the other, and a search for
+// any text there also finds fill leases and the state of tags.
+import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { EntryDetails, EntryPage, EntryRow } from '@quorate/dashboard'
 import type { CallOptions, InspectedClient } from '@quorate/inspection'
@@ -16,13 +17,17 @@ import {
   limits,
   type PageScanner,
   type RawClient,
+  type RedisSettings,
   type ScanCursor,
   type ScannedEntry,
   slotOf,
   slotOfPrefix,
+  storeOfKey,
   type TagChecker,
+  withoutDatabase,
 } from '@quorate/protocol'
-import { databaseOf, databasePrefixes, isInternalKey } from './databases.ts'
+import { prefixOf } from '@quorate/redis-commands'
+import { isEvictable, isInternalKey, SEARCH_ORDER } from './databases.ts'
 import { entryRow, shownValue } from './describe-entry.ts'
 import { readTags } from './entry-tags.ts'
 import { readMembers } from './members.ts'
@@ -30,7 +35,7 @@ import { readMembers } from './members.ts'
 export type EntryClient = Pick<InspectedClient, 'shardMap'> &
   PageScanner &
   TagChecker &
-  Pick<RawClient, 'runProgram'>
+  Pick<RawClient, 'runProgram' | 'countKeys'>
 
 const ROWS = 50
 /** A search that filters keys reads this many at a time. */
@@ -41,11 +46,22 @@ const SEARCH_MS = 1000
 const NO_KEY = new Uint8Array(0)
 
 export interface EntrySearch {
-  /** Null searches all databases, and internal keys too. */
+  /** Null searches all stores, and internal keys too. */
   readonly database: number | null
   /** A prefix or, if it has a star, a glob as for `SCAN`. `\xff` stands for a byte. */
   readonly pattern: string
-  readonly cursor: ScanCursor | null
+  readonly cursor: SearchCursor | null
+}
+
+interface SearchCursor extends ScanCursor {
+  /** The index of the filter that is being searched. */
+  readonly part: number
+}
+
+/** One scan of a search. */
+interface KeyFilter {
+  readonly prefix: Uint8Array
+  readonly matches: (key: Uint8Array) => boolean
 }
 
 /** Visits the shards in the order of their numbers. A slot that changes its shard between two pages may be skipped or listed twice. */
@@ -55,34 +71,35 @@ export async function listEntries(
   search: EntrySearch,
 ): Promise<EntryPage> {
   const end = performance.now() + SEARCH_MS
-  const { prefix, matches } = filterOf(search)
+  const filters = filtersOf(search)
   const owners = client.shardMap().slots
-  const onlySlot = slotOfPrefix(prefix)
-  const rows: { entry: ScannedEntry; t: number }[] = []
-  // If the search text is itself a key, list that key first, whichever slot it is in.
-  const exact =
-    search.cursor === null && prefix.length > 0 && matches(prefix)
-      ? await findEntry(client, call, prefix)
-      : null
-  if (exact !== null) rows.push(exact)
-  let cursor = search.cursor ?? (onlySlot === null ? nextShard(owners, 0) : { slot: onlySlot, after: NO_KEY })
+  // If the search text is itself a key, list that key first, whichever store and slot it is in.
+  const exact = filters.filter(
+    ({ prefix, matches }) => search.cursor === null && prefix.length > 0 && matches(prefix),
+  )
+  const found = await Promise.all(exact.map(({ prefix }) => findEntry(client, call, prefix)))
+  const rows = found.filter((row) => row !== null)
+  let cursor = search.cursor ?? startOf(filters, 0, owners)
   let scanned = 0
   while (cursor !== null && rows.length < ROWS) {
-    const { slot, after } = cursor
+    const { part, slot, after } = cursor
+    const { prefix, matches } = filters[part] ?? assert.fail(`no filter ${part}`)
+    const onlySlot = slotOfPrefix(prefix)
     // Matching cannot yield, and a long pattern is slow to match, so it gets small batches.
     const limit = scanned > rows.length && search.pattern.length <= SHORT_PATTERN ? FILTERED_BATCH : ROWS + 1
     const { entries, next, t } = await client.scanPage(
       { prefix, slots: [slot, onlySlot ?? limits.slots - 1], after, limit },
       call,
     )
-    cursor = next ?? (onlySlot === null ? nextShard(owners, owners[slot] ?? 0) : null)
+    const position = next ?? (onlySlot === null ? nextShard(owners, owners[slot] ?? 0) : null)
+    cursor = position === null ? startOf(filters, part + 1, owners) : { ...position, part }
     for (const entry of entries) {
       scanned += 1
       // A pattern can take many milliseconds for one long key, and a node serves this page beside its shards.
       if (isLongKey(entry.key)) await nextTurn()
       if (entry.key.length > prefix.length && matches(entry.key)) rows.push({ entry, t })
       if (rows.length < ROWS) continue
-      if (entry !== entries.at(-1)) cursor = { slot: slotOf(entry.key), after: entry.key }
+      if (entry !== entries.at(-1)) cursor = { part, slot: slotOf(entry.key), after: entry.key }
       break
     }
     if (performance.now() >= end) break
@@ -95,9 +112,10 @@ export async function listEntries(
   )
   return {
     rows: described.toSorted((one, other) => byName.compare(one.name, other.name)),
-    next: cursor === null ? null : `${cursor.slot}-${Buffer.from(cursor.after).toString('hex')}`,
+    next:
+      cursor === null ? null : `${cursor.part}-${cursor.slot}-${Buffer.from(cursor.after).toString('hex')}`,
     scanned,
-    progress: cursor === null ? 1 : onlySlot === null ? fractionBefore(owners, cursor.slot) : null,
+    progress: cursor === null ? 1 : progressOf(filters, cursor, owners),
   }
 }
 
@@ -105,20 +123,21 @@ export async function listEntries(
 export function refusalOfSearch(search: Omit<EntrySearch, 'cursor'>): string | null {
   if (search.pattern.includes('*') && Buffer.byteLength(search.pattern) > limits.shortKeyBytes)
     return `a search may have at most ${limits.shortKeyBytes} bytes if it has a *`
-  return exceedsKeyLimit(filterOf(search).prefix)
+  return filtersOf(search).some(({ prefix }) => exceedsKeyLimit(prefix))
     ? `a search may have at most ${limits.keyBytes} bytes`
     : null
 }
 
 /** Parses the `next` of an earlier page. Returns null unless the cursor can belong to this search. */
-export function parseCursor(text: string, search: Omit<EntrySearch, 'cursor'>): ScanCursor | null {
-  const [, digits, hex = ''] = /^(\d{1,5})-((?:[\da-f]{2})*)$/.exec(text) ?? []
-  const [slot, after] = [Number(digits), Buffer.from(hex, 'hex')]
-  const { prefix } = filterOf(search)
+export function parseCursor(text: string, search: Omit<EntrySearch, 'cursor'>): SearchCursor | null {
+  const [, index, digits, hex = ''] = /^(\d{1,2})-(\d{1,5})-((?:[\da-f]{2})*)$/.exec(text) ?? []
+  const [part, slot, after] = [Number(index), Number(digits), Buffer.from(hex, 'hex')]
+  const prefix = filtersOf(search)[part]?.prefix
+  if (prefix === undefined) return null
   const isSlotValid = slot < limits.slots && slot === (slotOfPrefix(prefix) ?? slot)
   const isKeyValid =
     after.length === 0 || (!exceedsKeyLimit(after) && after.subarray(0, prefix.length).equals(prefix))
-  return isSlotValid && isKeyValid ? { slot, after } : null
+  return isSlotValid && isKeyValid ? { part, slot, after } : null
 }
 
 /** Resolves with null if there is no such key. `from` is the cursor in a collection. */
@@ -127,6 +146,7 @@ export async function openEntry(
   call: CallOptions,
   key: Uint8Array,
   from: string,
+  redis: RedisSettings,
 ): Promise<EntryDetails | null> {
   const found = await findEntry(client, call, key)
   if (found === null) return null
@@ -141,7 +161,7 @@ export async function openEntry(
     version: entry.version,
     slot,
     shard: client.shardMap().slots[slot] ?? 0,
-    isPinned: entry.pinned === true,
+    isEvictable: isEvictable(entry, redis),
     ...(await readTags(client, call, entry, t)),
     value: shownValue(entry.value),
     members: header && (await readMembers(client, key, header, from)),
@@ -164,10 +184,7 @@ async function findEntry(
   return entry?.key.length === key.length ? { entry, t } : null
 }
 
-function filterOf({ database, pattern }: Omit<EntrySearch, 'cursor'>): {
-  prefix: Uint8Array
-  matches: (key: Uint8Array) => boolean
-} {
+function filtersOf({ database, pattern }: Omit<EntrySearch, 'cursor'>): KeyFilter[] {
   const isGlob = pattern.includes('*')
   // In a glob, a backslash keeps the byte from being a wildcard.
   const byteOf = (hex: string): Buffer => Buffer.from(isGlob ? `5c${hex}` : hex, 'hex')
@@ -175,13 +192,23 @@ function filterOf({ database, pattern }: Omit<EntrySearch, 'cursor'>): {
     pattern.split(/\\x([\da-f]{2})/i).map((part, at) => (at % 2 === 0 ? Buffer.from(part) : byteOf(part))),
   )
   const glob = isGlob ? new Glob(typed) : null
-  const start = databasePrefixes[database ?? 0] ?? NO_KEY
-  return {
-    prefix: Buffer.concat([start, glob?.literalPrefix ?? typed]),
-    matches: (key) =>
-      (database === null || (databaseOf(key) === database && !isInternalKey(key))) &&
-      (glob?.matches(key.subarray(start.length)) ?? true),
-  }
+  const start = glob?.literalPrefix ?? typed
+  const showsInternal = database === null && pattern !== ''
+  const matchesName = (key: Uint8Array): boolean =>
+    (showsInternal || !isInternalKey(key)) && (glob?.matches(withoutDatabase(key)) ?? true)
+  // A scan without a prefix passes the keys of all stores.
+  if (database === null && start.length === 0) return [{ prefix: NO_KEY, matches: matchesName }]
+  return (database === null ? SEARCH_ORDER : [database]).map((store) => ({
+    prefix: Buffer.concat([prefixOf(store), start]),
+    matches: (key) => (isInternalKey(key) || storeOfKey(key) === store) && matchesName(key),
+  }))
+}
+
+/** Returns the beginning of a filter's scan, or null after the last filter. */
+function startOf(filters: readonly KeyFilter[], part: number, owners: Uint32Array): SearchCursor | null {
+  const filter = filters[part]
+  const slot = filter && (slotOfPrefix(filter.prefix) ?? nextShard(owners, 0)?.slot)
+  return slot === undefined ? null : { part, slot, after: NO_KEY }
 }
 
 /** Returns the first slot of the shard with the next higher number, or null after the last shard. */
@@ -190,7 +217,14 @@ function nextShard(owners: Uint32Array, shard: number): ScanCursor | null {
   return next === Infinity ? null : { slot: owners.indexOf(next), after: NO_KEY }
 }
 
-function fractionBefore(owners: Uint32Array, slot: number): number {
+function progressOf(
+  filters: readonly KeyFilter[],
+  { part, slot }: SearchCursor,
+  owners: Uint32Array,
+): number | null {
+  if (slotOfPrefix(filters[part]?.prefix ?? NO_KEY) !== null)
+    return filters.length === 1 ? null : part / filters.length
   const shard = owners[slot] ?? 0
-  return owners.filter((owner, at) => owner < shard || (owner === shard && at < slot)).length / limits.slots
+  const passed = owners.filter((owner, at) => owner < shard || (owner === shard && at < slot)).length
+  return (part + passed / limits.slots) / filters.length
 }

@@ -2,17 +2,19 @@
 import type { IncomingMessage } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import type { InspectedClient } from '@quorate/inspection'
-import { exceedsKeyLimit } from '@quorate/protocol'
+import { defaultRedisSettings, exceedsKeyLimit, limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { type HttpReply, dashboardHeaders } from './files.ts'
-import { databasePrefixes } from './databases.ts'
+import { SEARCH_ORDER } from './databases.ts'
 import { type EntryClient, listEntries, openEntry, parseCursor, refusalOfSearch } from './entries.ts'
 import type { ClusterMonitor } from './cluster-monitor.ts'
 
 /** The monitors with a search in progress. Only one search runs at a time, because each one queries all shards. */
 const searched = new WeakSet<ClusterMonitor>()
 
-export const keyPaths: readonly string[] = ['/page/entry', '/page/entries']
+export const keyPaths: readonly string[] = ['/page/entry', '/page/entries', '/page/stores']
+
+const ALL_KEYS = { prefix: new Uint8Array(0), slots: [{ first: 0, last: limits.slots - 1 }] }
 
 /** 256 KiB. A search takes up to six characters for a byte of a key, and its cursor two more. */
 const BODY_BYTES_MAX = 262_144
@@ -37,6 +39,10 @@ export async function handleKeyRequest(
       return list(query, monitor)
     case '/page/entry':
       return open(query, monitor)
+    case '/page/stores':
+      return toReply(
+        monitor.withClient((cache, { timeout }) => entryClient(cache).countKeys(ALL_KEYS, timeout)),
+      )
     default:
       return null
   }
@@ -45,7 +51,7 @@ export async function handleKeyRequest(
 async function list(query: URLSearchParams, monitor: ClusterMonitor): Promise<HttpReply> {
   const [db, pattern, from] = [query.get('db') || '0', query.get('match') ?? '', query.get('cursor') ?? '']
   const database = db === 'all' ? null : Number(db)
-  if (database !== null && databasePrefixes[database] === undefined)
+  if (database !== null && !SEARCH_ORDER.includes(database))
     return textReply(400, 'db must be a number from 0 to 31, or all')
   const refusal = refusalOfSearch({ database, pattern })
   if (refusal !== null) return textReply(400, refusal)
@@ -67,7 +73,11 @@ async function open(query: URLSearchParams, monitor: ClusterMonitor): Promise<Ht
   const from = query.get('from') || '0_0'
   if (!/^\d{1,20}(?:-\d{1,20})?_\d{1,15}$/.test(from))
     return textReply(400, 'from must be the cursor of an earlier page')
-  return toReply(monitor.withClient((cache, call) => openEntry(entryClient(cache), call, key, from)))
+  // The settings come from a node's status, because a token that may only read cannot view the plan.
+  const [redis = defaultRedisSettings] = monitor.nodes.flatMap((node) =>
+    node.state === 'serving' ? (node.redis ?? []) : [],
+  )
+  return toReply(monitor.withClient((cache, call) => openEntry(entryClient(cache), call, key, from, redis)))
 }
 
 /** Every client that `connect` returns has the low-level methods. Its public type hides them, because users must not depend on them. */

@@ -8,14 +8,18 @@ import {
   ErrorReply,
   pairsOf,
   PairsReply,
-  prefixOf,
   type ProgramCommand,
   type ProgramReply,
   type Reply,
 } from '@quorate/redis-commands'
 import type { MemberPage } from '@quorate/dashboard'
-import type { CollectionHeader, CollectionType, RawClient } from '@quorate/protocol'
-import { databaseOf } from './databases.ts'
+import {
+  type CollectionHeader,
+  type CollectionType,
+  type RawClient,
+  storeOfKey,
+  withoutDatabase,
+} from '@quorate/protocol'
 import { bytesText } from './describe-entry.ts'
 
 /** The reads to try, until the members fit into one reply. A large program comes last, because the writes of its shard wait for it. */
@@ -108,8 +112,8 @@ export async function readMembers(
   const [from = '0', passed] = cursor.split('_')
   const offset = Number(passed)
   const { columns, command, page } = readers[type]
-  const database = databaseOf(key)
-  const name = Buffer.from(key.subarray(prefixOf(database).length))
+  const database = storeOfKey(key)
+  const name = Buffer.from(withoutDatabase(key))
   for (const { count, isLarge } of ATTEMPTS) {
     const range = { from, count, length }
     const argv = command(range)

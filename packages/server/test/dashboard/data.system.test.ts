@@ -114,6 +114,15 @@ test('the pages of a key search list every key once, across shards and within on
   ])
 })
 
+test('the pages of a search of all keys list every key of every store once', async () => {
+  const names = numbered('shared:', 40)
+  const keys = [0, 3, 31].flatMap((store) => names.map((name) => storedKey(store, Buffer.from(name))))
+  await Promise.all(keys.map((key) => cache.set(key, 1)))
+  const thrice = [...names, ...names, ...names].toSorted()
+  for (const text of ['shared:', 's*ed:*', '*ared:*']) expect(await search(text, 'all'), text).toEqual(thrice)
+  await cache.delMany(keys)
+})
+
 test('the dashboard shows the type, tags and time to live of an entry, even under a binary key', async () => {
   const binary = Uint8Array.of(0xff, 0x2a, 0)
   await cache.set(binary, Uint8Array.of(1, 0xfe))
@@ -129,13 +138,14 @@ test('the dashboard shows the type, tags and time to live of an entry, even unde
     type: 'bytes',
     value: { format: 'hex', text: '01fe' },
   })
-  expect(await open('five')).toMatchObject({ type: 'string', isPinned: true, leftMs: null })
+  expect(await open('five')).toMatchObject({ type: 'string', isEvictable: false, leftMs: null })
   expect((await open('long'))?.value).toEqual({ format: 'text', text: 'x'.repeat(16_384), isCut: true })
   const row = await open('row')
   expect(row).toMatchObject({ type: 'object', tags: ['rows'], value: { format: 'json', text: '{"id":7}' } })
   expect(row?.leftMs).toBeGreaterThan(400_000)
   expect(await search('*tags{*')).toEqual([])
   expect(await search('*tags{*', 'all')).not.toEqual([])
+  expect((await search('', 'all')).filter((name) => name.includes('tags{'))).toEqual([])
 })
 
 test('the dashboard reads each type of collection page by page, even if its members are large', async () => {
@@ -178,7 +188,7 @@ test('the dashboard reads each type of collection page by page, even if its memb
 test('the dashboard refuses a malformed key search with the reason', async () => {
   await expect(search('', '32')).rejects.toThrow('400 db must be')
   await expect(search('*'.padEnd(1025, 'x'))).rejects.toThrow('400 a search may have at most')
-  for (const cursor of ['x', '16384-', '1-ff'])
+  for (const cursor of ['x', '0-16384-', '0-1-ff', '1-0-'])
     await expect(search('user', '0', cursor)).rejects.toThrow('400 the cursor')
   await expect(open('')).rejects.toThrow('400 id must be')
 })

@@ -146,7 +146,8 @@ test('adding a shard needs a confirmation, and a double click acts once', async 
 
 test('under --tls, the page takes any token of the cluster with its own rights, also between curly quotes', async () => {
   const { url, cache } = await startDev(1, '--tls')
-  const token = await cache.admin.createToken('viewer', { rights: ['read'] })
+  const token = await cache.admin.createToken('viewer', { rights: ['read'], prefixes: ['app:'] })
+  await cache.set('app:key', 1)
   const page = await open(url)
   const signIn = async (text: string, answer: RegExp): Promise<void> => {
     await page.type('input[type=password]', text)
@@ -159,6 +160,7 @@ test('under --tls, the page takes any token of the cluster with its own rights, 
   await page.click('button.kill')
   await page.waitForText(/a token with the admin right is required/)
   await page.follow('#/clients', /a token with the admin right is required/)
+  await page.follow('#/keys?match=app:', /app:key[^]*search complete/)
   await cache.admin.revokeToken('viewer')
   await page.waitForText(/is invalid or has been revoked/)
   expect(await textsOf(page, '.panel:not(form)')).toEqual([])

@@ -87,7 +87,7 @@ async function showLoad(
     await page.waitForText(/\b0 failed[^]*n2 is drained/)
     await camera.take(page, 'drained')
   }
-  await page.follow('#/hot', /Busiest prefixes\s+product:[^]*db 0\s*mails/)
+  await page.follow('#/hot', /Busiest prefixes\s+product:[^]*db 1\s*mails/)
   end.abort()
   await load
   await page.click('[role=switch]')
@@ -144,7 +144,7 @@ async function showKeys(page: BrowserPage, camera: PageCamera): Promise<void> {
   }
   await page.waitForText(/\d+ keys.*slots searched/)
   await page.click('[rel=next]')
-  await page.waitForText(/Previous/)
+  await page.waitForCondition('document.querySelector("[rel=prev][href]") !== null')
   await camera.takeAll(page, 'keys')
   await page.type('.search input', 'shop:')
   await page.click('.search button')
@@ -159,7 +159,7 @@ async function showKeys(page: BrowserPage, camera: PageCamera): Promise<void> {
   await page.click('.entry [rel=next]')
   await page.waitForText(/Member\s+50\s+125\s/)
   await camera.take(page, 'key-sorted-set')
-  await page.follow('#/keys?db=16', /list\s+mails/)
+  await page.follow('#/keys?db=17', /list\s+mails/)
   await page.close()
 }
 

@@ -112,7 +112,7 @@ export interface Keyspace<Value> extends Counting, Locking, Tagging {
   ): Promise<Map<K, boolean>>
   /**
    * Deletes all entries of the keyspace without fetching their values, and resolves with their number. It is not atomic: an entry that is
-   * written meanwhile may stay. Running loads are not stored, and may be counted after a lost answer. Rate limits start over, and held locks stay. `timeout` applies to each step.
+   * written meanwhile may stay. Running loads are not stored, rate limits start over, and held locks stay. If a deletion had to be sent again, the number may include a key that was only being loaded. `timeout` applies to each step.
    * If the call rejects with the outcome `unknown`, some entries may be gone; repeat it (docs/guide/client.md, "Clearing a keyspace").
    */
   clear(options?: OperationOptions<Duration>): Promise<number>

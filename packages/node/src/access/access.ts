@@ -80,7 +80,7 @@ export class AccessControl {
       return {
         code: 'NO_LEADER',
         message:
-          'this node has not heard of that token yet: the node has just started, or no token has been created',
+          'this node has not heard of that token yet: the node has just started, or no token has been created. If the cluster has no tokens, connect without a password',
       }
     return { code: 'NOT_ALLOWED', message: 'the token is unknown, or was revoked' }
   }

@@ -169,6 +169,11 @@ const sizesAndCounts: readonly Row[] = [
     '`PUBLISH` fails with `OVERLOADED`; notifications are dropped from 32 MiB on',
   ],
   [
+    'messages that wait for a node that is out of reach',
+    size('node/pubsub/cluster-bus', 'SUSPENDED_BYTES_MAX'),
+    'when it is back, that node disconnects all its subscribers, and logs `redis_subscribers_missed_messages`',
+  ],
+  [
     'messages that a subscriber has not read',
     size('redis/pubsub/pushes', 'UNREAD_BYTES_MAX'),
     'the node closes the connection, and logs `redis_subscriber_slow`',

@@ -189,6 +189,25 @@ test('the death and return of a node disconnect no subscriber of the others', as
   ])
 })
 
+test('a node that restarts out of reach disconnects only the subscribers of channels that were used since its death', async () => {
+  const near = await NearWorld.start()
+  const publisher = open(near, 'n1')
+  await subscribe(near, open(near, 'n2'), 'queued')
+  await near.wait(publish(publisher, 'earlier', 'before the death'))
+  await near.pass(1_000)
+  near.cluster.crashNode('n2', { powerLoss: false })
+  cutOff(near, 'n1')
+  near.cluster.startNode('n2')
+  await near.until(() => near.cluster.machine('n2').status() !== null)
+  const joined: Peer[] = []
+  for (const name of ['earlier', 'queued', 'skipped'])
+    joined.push(await subscribe(near, open(near, 'n2'), name))
+  for (const name of ['queued', 'skipped']) await near.wait(publish(publisher, name, 'missed'))
+  near.world.hub.partition(null)
+  await near.pass(6_000)
+  expect(joined.map(({ isClosed }) => isClosed())).toEqual([false, true, true])
+})
+
 test('a restarted node delivers its first message, loses its old subscribers, and learns the notification setting', async () => {
   const near = await NearWorld.start()
   const subscriber = await subscribe(near, open(near, 'n1'), 'news')

@@ -142,6 +142,11 @@ export class BrokerClient implements PubSubClient {
     return this.#broker.publish(message)
   }
 
+  async publishCommitted(message: ChannelMessage): Promise<number> {
+    this.#check(message)
+    return this.#broker.publish(message)
+  }
+
   async countReceivers(message: ChannelMessage): Promise<number> {
     const broker = this.#broker
     this.#admit(message)
@@ -231,6 +236,11 @@ export class BrokerClient implements PubSubClient {
   }
 
   #admit(message: ChannelMessage): void {
+    this.#check(message)
+    this.#broker.checkCapacity(message)
+  }
+
+  #check(message: ChannelMessage): void {
     checkName(message.channel)
     if (message.payload.length > limits.publishedBytes)
       throw new QuorateError(
@@ -239,7 +249,6 @@ export class BrokerClient implements PubSubClient {
         `a message must not exceed ${limits.publishedBytes} bytes`,
       )
     if (!mayPublish(this.#caller(), message.channel)) throw notAllowed('write to this channel')
-    this.#broker.checkCapacity(message)
   }
 
   *#list(kind: TopicKind, glob: Glob | null, scope: TopicScope): InterruptibleWork<Uint8Array[]> {

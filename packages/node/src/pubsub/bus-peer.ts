@@ -16,6 +16,8 @@ export class BusPeer {
   hasLostMessages = false
   /** A recent heartbeat that has come from the peer, or 0. It is kept here, because the node forgets it when the link closes. */
   heartbeat = 0
+  /** A recent heartbeat that this process of the peer has answered, or 0. The peer's next process begins after it. */
+  answeredHeartbeat = 0
   readonly skipped: SkippedChannels
   readonly unconfirmed: UnconfirmedSubscriptions = new UnconfirmedSubscriptions()
   /** The stream from the peer: its number, and the sequence numbers of the last accepted and the last executed frame. */

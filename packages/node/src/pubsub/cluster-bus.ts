@@ -40,7 +40,7 @@ export interface ClusterBusDeps extends Pick<NodeContext, 'self' | 'turn'> {
     readonly acceptor: { levelOf(peer: DirId): number | null }
   }
   readonly quiet: {
-    readonly heartbeats: Pick<HeartbeatSender, 'lastSequence'>
+    readonly heartbeats: Pick<HeartbeatSender, 'lastSequence' | 'answeredSequence'>
     readonly receiver: Pick<HeartbeatReceiver, 'newest'>
   }
 }
@@ -128,9 +128,8 @@ export class ClusterBus {
     const reachable: BusPeer[] = []
     this.#hasPublished ||= isPromised
     for (const peer of this.peers) {
-      if (!peer.mayHaveSubscribers(topics)) {
-        if (isPromised) peer.skipped.add(message, this.#deps.quiet.heartbeats.lastSequence(peer.dirId))
-      } else if (peer.isReachable || (isPromised && peer.out !== null)) {
+      if (!peer.mayHaveSubscribers(topics)) this.#skip(peer, message)
+      else if (peer.isReachable || (isPromised && peer.out !== null)) {
         this.enqueue(peer, { type: 'message', message })
         if (peer.isReachable) reachable.push(peer)
       } else this.#drop(peer, [{ type: 'message', message }])
@@ -181,6 +180,7 @@ export class ClusterBus {
       const peer = this.#peerOf(dirId, boot ?? this.#peers.get(dirId)?.boot ?? 0)
       const { answers, answersBoot } = this.#deps.quiet.receiver.newest(dirId)
       if (answersBoot === peer.boot) peer.heartbeat = answers
+      if (boot !== null) peer.answeredHeartbeat = this.#deps.quiet.heartbeats.answeredSequence(dirId)
       // A silent link stays open for seconds, and publishers must not wait that long for its confirmations.
       const isLinked = boot !== null && this.#deps.pairs.reaches(dirId)
       if (peer.out?.setLinked(isLinked) === true) this.#deps.turn.at('peers', this.#flush)
@@ -264,9 +264,10 @@ export class ClusterBus {
     const known = this.#peers.get(dirId)
     if (known?.boot === boot) return known
     if (known !== undefined) this.#forget(known)
-    // Nothing says which messages a new member or process has missed so far, and it knows none of this node's subscriptions.
+    // Nothing says which messages a new member has missed so far. Like a new process, it knows none of this node's subscriptions.
     const forgotten = this.#hasPublished ? this.#deps.quiet.heartbeats.lastSequence(dirId) : -1
-    const skipped = known?.boot === 0 ? known.skipped : new SkippedChannels(forgotten)
+    const skipped = known?.skipped ?? new SkippedChannels(forgotten)
+    skipped.discardBefore(known?.answeredHeartbeat ?? 0)
     const peer = new BusPeer(dirId, boot, this.#targets.topics, skipped)
     peer.unconfirmed.add(this.#answered, 0)
     this.#peers.set(dirId, peer)
@@ -300,11 +301,18 @@ export class ClusterBus {
     this.#drop(peer, out?.end() ?? [])
   }
 
+  /** A dropped message also counts as skipped, because the peer's next process gets no `lost`. */
   #drop(peer: BusPeer, dropped: readonly BusMessage[]): void {
     for (const one of dropped) {
-      if ('message' in one) this.#targets.counts.dropped += 1
       peer.hasLostMessages ||= 'message' in one ? one.message.key === null : one.type === 'lost'
+      if (!('message' in one)) continue
+      this.#targets.counts.dropped += 1
+      this.#skip(peer, one.message)
     }
+  }
+
+  #skip({ skipped, dirId }: BusPeer, message: ChannelMessage): void {
+    if (message.key === null) skipped.add(message, this.#deps.quiet.heartbeats.lastSequence(dirId))
   }
 
   readonly #flush = (): void => {

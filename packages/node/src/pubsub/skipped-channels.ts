@@ -28,6 +28,8 @@ export class SkippedChannels {
   #old = newGeneration()
   /** Invariant: every message that was skipped after a later heartbeat than this has its channel in a generation. */
   #forgotten: number
+  /** What was skipped before this heartbeat precedes all of the peer's subscriptions. */
+  #earliest = 0
 
   constructor(forgotten: number) {
     this.#forgotten = forgotten
@@ -47,8 +49,13 @@ export class SkippedChannels {
     young.bytes += CHANNEL_OVERHEAD_BYTES + channel.length
   }
 
+  discardBefore(heartbeat: number): void {
+    this.#earliest = Math.max(this.#earliest, heartbeat)
+  }
+
   /** Returns the channels that were skipped after the heartbeat was sent, or null if some of them are forgotten. */
-  since(heartbeat: number): PubSubChannel[] | null {
+  since(asked: number): PubSubChannel[] | null {
+    const heartbeat = Math.max(asked, this.#earliest)
     if (this.#forgotten >= heartbeat) return null
     const channels: PubSubChannel[] = []
     for (const { names } of [this.#old, this.#young])

@@ -57,7 +57,7 @@ function world(peer: 'linked' | 'unlinked' | 'none' = 'linked'): World {
       acceptor: { levelOf: () => LEVEL },
     },
     quiet: {
-      heartbeats: { lastSequence: () => 1 },
+      heartbeats: { lastSequence: () => 1, answeredSequence: () => 1 },
       receiver: { newest: () => ({ answers: 1, answersBoot: 1 }) },
     },
   }
@@ -167,6 +167,19 @@ test.each([
     outcome: 'not-done',
     message: expect.stringContaining('(pubsub_limit)') as string,
   })
+})
+
+test('a full queue accepts the message of a transaction that has committed', async () => {
+  const { client, open, turn } = world()
+  const large = messageOf(1_048_576)
+  for (let count = 0; count < 63; count += 1) void client.publish(large)
+  while (turn());
+  let heard = 0
+  open(() => (heard += 1)).subscribe('channel', [large.channel])
+  await expect(client.publish(large)).rejects.toMatchObject({ code: 'OVERLOADED' })
+  void client.publishCommitted(large)
+  while (turn());
+  expect(heard).toBe(1)
 })
 
 test('a bus stream keeps about 1 MiB in flight, resends it unchanged, and is suspended while the peer is silent', () => {

@@ -26,6 +26,11 @@ export interface PubSubClient {
   settled(): Promise<void>
   /** Resolves with the number of receivers once the message has reached their nodes, or is queued for a node that is out of reach. Messages are delivered in call order. */
   publish(message: ChannelMessage): Promise<number>
+  /**
+   * Publishes a message of a transaction that has committed. Its client can no longer be refused, so a full queue accepts it. The port holds
+   * such a message until the reply anyway.
+   */
+  publishCommitted(message: ChannelMessage): Promise<number>
   /** Checks a message without sending it. Transactions use this, because they may publish only after they commit. */
   countReceivers(message: ChannelMessage): Promise<number>
   /** Returns the topics that have subscribers and are visible to this client, filtered by `pattern` if it is given. */

@@ -64,7 +64,7 @@ export class Job {
   /** Null until the job has finished. */
   readonly reply: PortReply = null
   readonly next: Job | null = null
-  /** The next job with the same `key`. Invariant: it waits for no job but this one. */
+  /** The next job with the same `key`. Invariant: it waits for no job with a key but this one. */
   readonly nextOfKey: Job | null = null
   /** The other jobs that wait for this job. */
   readonly dependents: Job[] | null = null

@@ -49,7 +49,7 @@ export async function publishAll(
   { subscriber }: Context,
   messages: readonly PublishedMessage[],
 ): Promise<void> {
-  await Promise.allSettled(messages.map(async ({ message }) => subscriber.client.publish(message)))
+  await Promise.allSettled(messages.map(async ({ message }) => subscriber.client.publishCommitted(message)))
 }
 
 /** `sent` is the reply of the leader, if the caller has already sent the program. Rejects if the call has failed for all commands. */

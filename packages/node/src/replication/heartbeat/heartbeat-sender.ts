@@ -281,6 +281,11 @@ export class HeartbeatSender {
     return this.#pairs.get(peer)?.sequence ?? this.#deps.counterStart ?? 0
   }
 
+  /** Returns the sequence number of the newest heartbeat that the peer has answered; 0 if there is none. */
+  answeredSequence(peer: DirId): number {
+    return this.#pairs.get(peer)?.answered.sequence ?? 0
+  }
+
   /** Returns when the heartbeat was sent, or null if it is no longer tracked. */
   sentAt(peer: DirId, sequence: number): number | null {
     const pair = this.#pairs.get(peer)

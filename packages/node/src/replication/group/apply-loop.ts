@@ -103,11 +103,6 @@ export class ApplyLoop {
     if (this.#due) this.#run()
   }
 
-  /** Like `flush`, but also beyond the turn's budget. A leader asks only once for a takeover, which needs the configuration applied. */
-  flushForTakeover(): void {
-    if (this.backlog > 0) this.#run(true)
-  }
-
   stop(): void {
     this.#stopped = true
     this.#readAhead = NONE
@@ -142,13 +137,13 @@ export class ApplyLoop {
     this.#run()
   }
 
-  #run(isUrgent: boolean = false): void {
-    if (this.#waitsSince !== null && !isUrgent) return
+  #run(): void {
+    if (this.#waitsSince !== null) return
     this.#due = false
     if (this.#running || this.#fetching || this.#paused || this.#stopped) return
     this.#running = true
     try {
-      this.#applyBatch(isUrgent)
+      this.#applyBatch()
     } catch (error) {
       this.#fail(error)
     } finally {
@@ -161,18 +156,17 @@ export class ApplyLoop {
     this.#target.failed(asError(error))
   }
 
-  #applyBatch(isUrgent: boolean): void {
+  #applyBatch(): void {
     const state = this.#target.state()
     const { applyBudget } = this.#host.turn
-    const leftUsMin = isUrgent ? -Infinity : 0
-    if (applyBudget.leftUs <= leftUsMin) return this.#wait()
+    if (applyBudget.leftUs <= 0) return this.#wait()
     const useRows = this.#useRows
     this.#useRows = null
     useRows?.()
     if (this.#stopped) return
     let left: number = fixed.applyEntriesPerTurn
     let bytes = 0
-    while (left > 0 && applyBudget.leftUs > leftUsMin && state.appliedIndex < this.#commitIndex) {
+    while (left > 0 && applyBudget.leftUs > 0 && state.appliedIndex < this.#commitIndex) {
       // A partly applied entry cannot wait for a checkpoint, because that checkpoint would wait for the entry.
       if (this.#host.memory.isFull && state.isPartlyApplied !== true) {
         this.#target.caughtUp()

@@ -89,6 +89,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #hasKnownLeader = false
   /** The last term that a leader asked this replica to campaign for. */
   #transferTerm = 0
+  /** Handles a `timeoutNow` again that waits for a configuration to be applied. Null if none waits. */
+  #retryTakeover: (() => void) | null = null
 
   constructor(host: ReplicaHost, deps: ReplicaDeps<State>) {
     this.#host = host
@@ -215,6 +217,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       return
     if (message.message.type === 'timeoutNow') {
       if (!this.#mayTakeOver()) return
+      if (this.raft.configurationIndex > this.appliedConfigurationIndex && this.apply.backlog > 0)
+        return this.#postponeTakeover(message)
       this.#transferTerm = message.message.term + 1
     }
     this.#entries.incoming = message
@@ -228,8 +232,18 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #mayTakeOver(): boolean {
     // A replica may not campaign before it has applied every configuration that it knows to be committed, so it first applies them.
     this.catchUp()
-    this.apply.flushForTakeover()
+    this.apply.flush()
     return this.condition !== 'stopped' && !this.isBehind && this.#host.eligibility.mayLead
+  }
+
+  /** A leader asks only once, and Raft would ignore it now. Applying beyond the turn's budget instead would delay heartbeats (rule 20). */
+  #postponeTakeover(message: GroupMessage): void {
+    const { lastIndex } = this.raft
+    this.#retryTakeover = () => {
+      this.#retryTakeover = null
+      // A leader appends nothing during a transfer, so a longer log shows that it has given up.
+      if (this.raft.lastIndex === lastIndex) this.receive(message)
+    }
   }
 
   /** Records that the log is synced up to `ticket`. Returns true if later writes are still waiting for a sync. */
@@ -528,6 +542,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     // If apply advanced outside a step, resume ticking, because checks that run on a tick may be waiting for that progress.
     if (!this.#stepping) this.#host.quiet.stepped(this)
     this.behaviour?.appliedUpTo(this.state.appliedIndex)
+    if (this.#retryTakeover !== null) this.#host.turn.at('admit', this.#retryTakeover)
   }
 }
 

@@ -156,17 +156,6 @@ test('a quiet shard does not wait for the backlogs of others', () => {
   expect(quiet.loop.backlog).toBe(0)
 })
 
-test('a takeover applies the committed entries although the budget is used up', () => {
-  const node = manualTurn()
-  const { loop } = rig(3, 100, false, 1, node)
-  node.turn.applyBudget.charge(node.turn.applyBudget.totalUs)
-  loop.advance(3)
-  loop.flush()
-  expect(loop.backlog).toBe(3)
-  loop.flushForTakeover()
-  expect(loop.backlog).toBe(0)
-})
-
 test('ordinary batches of many shards are applied in one turn', () => {
   const node = manualTurn()
   const shards = Array.from({ length: 16 }, () => rig(2, 10_000, false, 50, node))

@@ -42,6 +42,8 @@ interface World {
   readonly sent: string[]
   /** Returns how often the node was told to look at the replica in the next tick. */
   readonly ticking: () => number
+  readonly turn: Turn
+  readonly endTurn: () => void
 }
 
 interface Holding {
@@ -57,6 +59,8 @@ function start(
   const steps: Input[] = []
   const sent: string[] = []
   let ticking = 0
+  const due: (() => void)[] = []
+  const turn = new Turn({ endOfTurn: (run) => void due.push(run) }, (error) => expect.fail(error.message))
   const host: Partial<ReplicaHost> = {
     followerSpace: { declinesEntries: () => false },
     flight: { ring: () => ({ record: () => {} }) } as unknown as ReplicaHost['flight'],
@@ -80,8 +84,7 @@ function start(
     },
     map: { nodeOf: () => 'peer', map: null, bytesMax: 0 },
     peers: { send: (_node, { type }) => sent.push(type) },
-    // These tests never get to the end of a turn.
-    turn: new Turn({ endOfTurn: () => {} }, (error) => expect.fail(error.message)),
+    turn,
     journal: {
       append: () => 1,
       entries: (_group: number, from: number, to: number) => log.slice(from - 1, to),
@@ -89,6 +92,8 @@ function start(
     store: { getMany: async () => [undefined] } as unknown as ReplicaHost['store'],
   }
   const raft: Partial<Raft> = {
+    lastIndex: log.length,
+    configurationIndex: log.findLast(({ type }) => type === 'configuration')?.index ?? 0,
     step: (input) => {
       steps.push(input)
       return step(input)
@@ -105,7 +110,7 @@ function start(
     configuration,
     configurationIndex: 0,
   })
-  return { replica, steps, sent, ticking: () => ticking }
+  return { replica, steps, sent, ticking: () => ticking, turn, endTurn: () => due.shift()?.() }
 }
 
 const receive = (replica: Replica, message: Message): void =>
@@ -150,6 +155,47 @@ it('3.10: a replica applies its committed configurations before it processes tim
     'applied',
     'timeoutNow',
   ])
+})
+
+/** A follower has used up its budget for apply, and gets timeoutNow while one committed entry of this type is unapplied. */
+function busyTakeover(type: LogEntry['type']) {
+  const log: LogEntry[] = [{ index: 1, term: 3, type, stamp: 1, payload: encodeConfiguration(configuration) }]
+  const state = {
+    appliedIndex: 0,
+    lastVersion: 0,
+    scan: null,
+    prefetch: () => [],
+    apply: () => ((state.appliedIndex = 1), []),
+  }
+  const { replica, steps, turn, endTurn } = start(() => nothing, { state, log })
+  turn.applyBudget.charge(turn.applyBudget.totalUs)
+  replica.apply.advance(1)
+  receive(replica, { type: 'timeoutNow', term: 3 })
+  return {
+    raft: replica.raft,
+    state,
+    inputs: () => steps.map((input) => (input.type === 'message' ? input.message.type : input.type)),
+    endTurns: () => Array.from({ length: 5 }, endTurn),
+  }
+}
+
+it('rule 20: a takeover applies no commands beyond the budget, and does not wait for them', () => {
+  const { state, inputs } = busyTakeover('commands')
+  expect([state.appliedIndex, inputs()]).toEqual([0, ['timeoutNow']])
+})
+
+it('rule 20: a takeover waits until the budget lets the replica apply its configuration', () => {
+  const { inputs, endTurns } = busyTakeover('configuration')
+  expect(inputs()).toEqual([])
+  endTurns()
+  expect(inputs()).toEqual(['applied', 'timeoutNow'])
+})
+
+it('a takeover that has waited is dropped if the leader has gone on appending', () => {
+  const { raft, inputs, endTurns } = busyTakeover('configuration')
+  Object.assign(raft, { lastIndex: 2 })
+  endTurns()
+  expect(inputs()).toEqual(['applied'])
 })
 
 it('a replica asks for a tick after it has applied an entry that had to wait for rows', async () => {

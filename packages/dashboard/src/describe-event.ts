@@ -46,6 +46,9 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   certificate_taken: ({ between }) => `uses a new certificate for ${String(between)}`,
   redis_opened: () => 'has opened its Redis port',
   redis_isolation_ended: () => 'serves Redis clients again',
+  database_full: ({ database }) => `refuses new data in Redis database ${String(database)}, which is full`,
+  database_full_ended: ({ database, reason }) =>
+    `${reason === 'room' ? 'has room again in' : 'no longer leads the full'} Redis database ${String(database)}`,
   starvation_began: ({ stallMs }) => `sees most nodes stall, for up to ${String(stallMs)} ms`,
   leader_stuck: ({ group }) => `cannot commit as the leader of ${groupName(group)}`,
   snapshot_failed: ({ reason }) => `could not send a snapshot, and will retry: ${String(reason)}`,

@@ -431,6 +431,7 @@ export class Shard implements ReplicaBehaviour {
     this.watch.stop()
     this.#sweeper.stop()
     this.#eviction.stop()
+    this.#admission.stop()
     this.#flushes.stop()
     this.#programs.stop('REPLICA_STOPPED')
   }

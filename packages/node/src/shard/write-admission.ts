@@ -19,6 +19,7 @@ import {
   pinnedGrowthBySlot,
   statsWithoutDatabases,
 } from './database-quotas.ts'
+import { FullDatabases } from './full-databases.ts'
 import type { ShardEviction, ShardEvictionDeps } from './shard-eviction.ts'
 
 /** Maximum number of bytes by which an entry can be larger than the command that creates it. */
@@ -81,6 +82,7 @@ export class WriteAdmission {
   readonly #deps: WriteAdmissionDeps
   readonly #eviction: ShardEviction
   readonly #databases: DatabaseQuotas
+  readonly #full: FullDatabases
   #pending = 0
   #pendingPinned = 0
   /** Number of new locks among the pending writes. */
@@ -94,6 +96,11 @@ export class WriteAdmission {
       deps.replica,
       (slot) => deps.garbage().replyBytes(slot) ?? 0,
     )
+    this.#full = new FullDatabases(deps, this.#databases)
+  }
+
+  stop(): void {
+    this.#full.stop()
   }
 
   /** Upper bound on the bytes that admitted but unapplied writes can add to the shard. */
@@ -130,9 +137,12 @@ export class WriteAdmission {
       pins && !isReserved ? PINNED_FRACTION : keeps && pinnedBytes > 0 ? PINNED_GROWTH_FRACTION : Infinity
     if (pinsInShard && pinnedBytes + this.#pendingPinned + growth > limit * pinnedFraction)
       return 'protected_entries'
-    for (const [slot, added] of databases)
-      if (!isReserved && !this.#databases.fits(slot, added))
-        return this.#mayGetRoom(slot, added, false) ? 'eviction' : 'protected_entries'
+    for (const [slot, added] of databases) {
+      if (isReserved || this.#databases.fits(slot, added)) continue
+      if (this.#mayGetRoom(slot, added, false)) return 'eviction'
+      this.#full.refused(slot, added)
+      return 'protected_entries'
+    }
     // What a pinned database holds does not count against the shard's own limit.
     const inShard = Math.max(
       0,
@@ -149,7 +159,13 @@ export class WriteAdmission {
   }
 
   /** Admits a program after its run, because a short script can write megabytes. A program that grows nothing is always admitted. */
-  admitProgram({
+  admitProgram(growth: ProgramGrowth): ProgramAdmission {
+    const admission = this.#judgeProgram(growth)
+    if (admission === 'databaseFull') this.#full.refused(growth.slot, growth.pinnedBytes)
+    return admission
+  }
+
+  #judgeProgram({
     slot,
     bytes,
     pinnedBytes,
@@ -192,6 +208,7 @@ export class WriteAdmission {
   /** Returns the function that releases the reservation. */
   #reserve(reservation: Reservation): () => void {
     this.#count(reservation, 1)
+    for (const [slot] of reservation.databases) this.#full.admitted(slot)
     return () => this.#count(reservation, -1)
   }
 

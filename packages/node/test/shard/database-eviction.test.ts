@@ -271,3 +271,42 @@ it("the entries that a checker reads from a database's slot add up to its size, 
   const sizes = entries.map(({ key, value }) => key.length + valueLength(value) + ENTRY_OVERHEAD_BYTES)
   expect([sizes.length, sizes.reduce((sum, size) => sum + size)]).toEqual([6, shard.databases[0].bytes])
 })
+
+const fullEvents = ({ leader }: ProgramWorld) => [
+  ...leader.saw('database_full'),
+  ...leader.saw('database_full_ended'),
+]
+
+it('a database logs once that it refuses writes, and once that it has room again', async () => {
+  const { world, write } = await start('noeviction')
+  const full = { code: 'database_full', database: 0, bytesMax: QUOTA }
+  await write(string('large', false, 95_000))
+  expect(fullEvents(world)).toEqual([])
+  for (const name of names('k', 4)) {
+    expect(await write(string(name, false, 9_000))).toBe('databaseFull')
+    expect(await write(string(name, false, 10))).toBe('OK')
+    await world.cluster.run(6_000)
+  }
+  expect(await write(string('k', false, 9_000))).toBe('databaseFull')
+  // Nobody writes, but the database is as full as before.
+  await world.cluster.run(30_000)
+  const hint = expect.stringContaining('--eviction-policy 0=allkeys-lru')
+  expect(fullEvents(world)).toEqual([{ ...full, hint }])
+  await write(string('large', false, 10))
+  await world.cluster.run(30_000)
+  expect(fullEvents(world)).toMatchObject([
+    full,
+    { code: 'database_full_ended', database: 0, reason: 'room' },
+  ])
+})
+
+it('a database stops counting as full once a policy makes room, and logs nothing while it evicts', async () => {
+  const { world, write, setPolicy } = await start('noeviction')
+  for (const name of names('k', 11)) await write(string(name, false, 9_900))
+  await setPolicy('allkeys-lru')
+  for (const name of names('new', 25)) {
+    expect(await write(string(name, false, 9_900))).toBe('OK')
+    await world.cluster.run(1_000)
+  }
+  expect(fullEvents(world).map(({ code }) => code)).toEqual(['database_full', 'database_full_ended'])
+})

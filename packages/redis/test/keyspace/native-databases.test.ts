@@ -156,6 +156,9 @@ describe('a full database', async () => {
     expect(other).toBe('resolved')
     for (const error of [full, await wait(failureOf(cache.database(3).set('key', LARGE)))])
       expect(String(error)).toContain('database 3 has reached its limit')
+    expect(cluster.machines.flatMap((machine) => machine.saw('database_full'))).toMatchObject([
+      { database: 3 },
+    ])
   })
 
   it('still returns the value that getOrSet has loaded, and takes it after a deletion', async () => {

@@ -142,6 +142,16 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
       'this node has no cluster yet: it is waiting for `nodes`, or has no nodes to bootstrap with or join',
   },
   bootstrap_refused: { level: 'warn', means: 'a node listed in `--bootstrap` or `--join` refused this node' },
+  database_full: {
+    level: 'warn',
+    means:
+      'the Redis `database` has reached its limit of `bytesMax`, and refuses new data; `hint` says what to do',
+  },
+  database_full_ended: {
+    level: 'info',
+    means:
+      '`database` has `room` and has refused no write for 10 s, or this node no longer leads its shard (`leadsNoMore`)',
+  },
   entries_declined: {
     level: 'warn',
     means: 'the disk is nearly full, so this node takes no entries while the other nodes form a quorum',

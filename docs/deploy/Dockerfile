@@ -7,13 +7,13 @@ RUN npm install --global /tmp/quorate.tgz && rm /tmp/quorate.tgz && \
     install -d -o node -g node /data
 USER node
 VOLUME /data
+# The node refuses these addresses unless it gets TLS and tokens, or QUORATE_INSECURE_NETWORK=true for a network that you trust.
 ENV UV_THREADPOOL_SIZE=12 \
     MALLOC_ARENA_MAX=2 \
     QUORATE_DATA=/data \
     QUORATE_LISTEN=0.0.0.0:7400 \
     QUORATE_PEER_LISTEN=0.0.0.0:7500 \
-    QUORATE_HTTP=0.0.0.0:7600 \
-    QUORATE_INSECURE_NETWORK=true
+    QUORATE_HTTP=0.0.0.0:7600
 EXPOSE 7400 7500 7600
 HEALTHCHECK --start-period=30s CMD ["quorate", "health", "--node"]
 ENTRYPOINT ["quorate"]

@@ -1,6 +1,7 @@
 # Publishes the nodes of compose.yaml to applications on this machine, at the addresses of `quorate dev`:
 #   docker compose --file compose.yaml --file compose-ports.yaml up --detach
-# For other machines of a private network, set ADDRESS to this machine's address in that network.
+# For other machines of a private network, set ADDRESS to this machine's address in that network. Everybody there can then read
+# and write all data.
 x-environment: &environment
   QUORATE_REDIS_ADVERTISE: n1=${ADDRESS:-127.0.0.1}:7475,n2=${ADDRESS:-127.0.0.1}:7476,n3=${ADDRESS:-127.0.0.1}:7477
 

@@ -11,6 +11,9 @@ x-node: &node
 
 x-environment: &environment
   QUORATE_BOOTSTRAP: n1=n1:7500,n2=n2:7500,n3=n3:7500
+  # No encryption and no authentication. This file publishes no port, so only this machine and the containers of this file's own
+  # network reach the nodes.
+  QUORATE_INSECURE_NETWORK: 'true'
   QUORATE_MAX_BYTES: 1GiB
   QUORATE_REDIS: 0.0.0.0:7450
   QUORATE_REDIS_CLUSTER: 0.0.0.0:7460

@@ -112,6 +112,8 @@ spec:
             # Further pods join through these three, so the list stays the same when you add nodes.
             - name: QUORATE_BOOTSTRAP
               value: quorate-0=quorate-0.$(POD_DOMAIN):7500,quorate-1=quorate-1.$(POD_DOMAIN):7500,quorate-2=quorate-2.$(POD_DOMAIN):7500
+            # No encryption and no authentication: only the NetworkPolicy below protects the nodes. Remove this line if you add TLS and tokens.
+            - { name: QUORATE_INSECURE_NETWORK, value: 'true' }
             - { name: QUORATE_MAX_BYTES, value: 4GiB }
           ports:
             - { name: client, containerPort: 7400 }
@@ -140,7 +142,12 @@ spec:
             # docs/operations/settings.md.
             requests: { cpu: '1', memory: 3Gi }
             limits: { memory: 3Gi }
-          volumeMounts: [{ name: data, mountPath: /data }]
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        # `quorate restore -` and `quorate import -` keep their input here, and the root file system is read-only.
+        - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -148,3 +155,28 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 20Gi }
+---
+# Only the nodes and labelled pods reach the nodes. A network plugin that does not enforce policies ignores this one without a warning.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: quorate
+spec:
+  podSelector:
+    matchLabels: { app: quorate }
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: { app: quorate }
+    # The empty namespaceSelector stands for all namespaces. Name yours there if you do not trust everybody who can label a pod.
+    - from:
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels: { quorate-client: 'true' }
+      ports: [{ port: 7400 }, { port: 7450 }, { port: 7460 }]
+    - from:
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels: { quorate-monitor: 'true' }
+      ports: [{ port: 7600 }]

@@ -108,7 +108,8 @@ export const pages = [
 ]
 
 /** No application needs these exports: the interface between Next.js and its handlers, and what only our own tools use of a node. */
-const OMITTED = /^next\/src\/next-types\.ts#|^node\/.*\/(?:recovery\/|flight\/|settings\.ts#)|#SlotOwner$/
+const OMITTED =
+  /^next\/src\/next-types\.ts#|^node\/.*\/(?:recovery\/|flight\/|(?:settings|exposed-addresses)\.ts#)|#SlotOwner$/
 /** The checker's other exports serve the harness and its pages. */
 const OF_CHECKER =
   /#(?:(?:read|check)History|History\w*|CheckOptions|(?:Key)?Verdict|Outcome|Model|models|modelNamed|parseRecord|formatHtml)$/

@@ -24,4 +24,5 @@ export {
   type RecoveryOptions,
   UnsafeRecovery,
 } from './control/recovery/unsafe-recovery.ts'
+export { type ExposureOptions, rejectExposedAddresses } from './lifecycle/exposed-addresses.ts'
 export { peekDirectory } from './control/members/peek-directory.ts'

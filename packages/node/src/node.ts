@@ -85,6 +85,11 @@ export interface NodeOptions {
     /** A secret that may administer the cluster through this node. Use it to create the first token, or after losing all tokens. */
     readonly admin?: string
   }
+  /**
+   * Lets the node listen on addresses other than loopback without both `tls` and `tokens`. Set it only on a network that you trust. Default
+   * false: `createNode` throws `ARGUMENT_INVALID` for such an address.
+   */
+  readonly insecureNetwork?: boolean
   /** Without tokens, lets clients on other machines change the cluster. Default: only clients on the node's own machine may. */
   readonly allowAdmin?: boolean
   /**
@@ -107,6 +112,8 @@ export interface NodeOptions {
   readonly openStateStore?: OpenStateStore
   /** Internal sizes and intervals, mainly for tests. Default: {@link defaultSettings}. @internal */
   readonly settings?: Partial<NodeSettings>
+  /** All addresses on which the process serves the node's data, by their flags. `quorate serve` sets them. Default: none. @internal */
+  readonly processAddresses?: Readonly<Record<string, string | undefined>>
   /** Returns the address of the node's operator port, for the status. `quorate serve` sets it. Default: null. @internal */
   readonly httpAddress?: () => string | null
   /** Default: none. @internal */

@@ -1,5 +1,5 @@
 // The settings of a server, as the command line has parsed them.
-import type { NodeTls, NodeSettings } from '@quorate/node'
+import type { ExposureOptions, NodeTls, NodeSettings } from '@quorate/node'
 import type { logFormats, logLevels } from './log/log-options.ts'
 
 export interface TlsFlags {
@@ -21,6 +21,26 @@ export function tlsOf(flags: TlsFlags): NodeTls | null {
   const isOther = tlsPeerCert !== undefined && tlsPeerKey !== undefined && tlsPeerCa !== undefined
   const peers = isOther ? { peers: { cert: tlsPeerCert, key: tlsPeerKey, ca: tlsPeerCa } } : {}
   return { cert, key, ...(ca === undefined ? {} : { ca }), ...peers, optional }
+}
+
+/** Returns the addresses on which the server listens, by their flags. */
+export const listenAddressesOf = (flags: Partial<ServeFlags>): Record<string, string | undefined> => ({
+  '--listen': flags.listen,
+  '--peer-listen': flags.peerListen,
+  '--http': flags.http,
+  '--redis': flags.redis,
+  '--redis-cluster': flags.redisCluster,
+})
+
+/** Returns the options by which the node judges who can reach the server. */
+export function exposureOf(flags: Partial<ServeFlags>): ExposureOptions {
+  const tls = tlsOf(flags)
+  return {
+    processAddresses: listenAddressesOf(flags),
+    insecureNetwork: flags.insecureNetwork === true,
+    ...(tls === null ? {} : { tls }),
+    ...(flags.tokens === true ? { tokens: {} } : {}),
+  }
 }
 
 export interface ServeFlags extends TlsFlags, TuningFlags {

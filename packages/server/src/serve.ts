@@ -24,7 +24,7 @@ import {
 import { onStopSignals } from './process/stop-signals.ts'
 import { createInternalNetwork } from './internal-client/internal-network.ts'
 import { createLog } from './log/log.ts'
-import { type ServeFlags, settingNames, tlsOf } from './flags.ts'
+import { exposureOf, type ServeFlags, settingNames } from './flags.ts'
 import type { OperatorHttpDeps } from './operator-port/operator-http.ts'
 import { RecentEvents } from './log/recent-events.ts'
 import { RedisReadiness } from './redis-port/redis-readiness.ts'
@@ -60,7 +60,6 @@ export async function serve(flags: ServeFlags, host: ServerHost): Promise<Server
     events.record(event)
     write(event)
   }
-  const tls = tlsOf(flags)
   const adminToken = new AdminToken(data, log)
   let httpAddress: string | null = null
   const node = checkedNode({
@@ -81,7 +80,7 @@ export async function serve(flags: ServeFlags, host: ServerHost): Promise<Server
     ...(replaceAfter === undefined ? {} : { replaceAfter }),
     redisNotify: flags.redisNotify ?? '',
     settings: settingsOf(flags),
-    ...(tls === null ? {} : { tls }),
+    ...exposureOf(flags),
     ...(flags.tokens === true ? { tokens: { admin: adminToken.secret } } : {}),
     allowAdmin: flags.allowAdmin === true,
     allowTestAdmin: flags.allowTestAdmin === true,

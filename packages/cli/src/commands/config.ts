@@ -1,6 +1,7 @@
 // `quorate config print`: prints the effective settings and the source of each.
 import type { Command } from 'commander'
 import { formatValue } from '@quorate/inspection'
+import { exposureOf } from '@quorate/server'
 import { mayBeKey } from '@quorate/transport'
 import { addOutputOption, type OutputOptions, reportFailure } from '../connection/client-options.ts'
 import { type EffectiveConfig, effectiveSettings, type EffectiveSetting } from '../config/effective.ts'
@@ -43,12 +44,19 @@ export const addConfig: AddCommand = (program, context, finish) => {
         finish(
           await reportFailure(context, options, async () => {
             const effective = await effectiveSettings(command, settings)
-            if (name === 'serve') checkServeSettings(effective)
+            if (name === 'serve') await checkAsServeDoes(effective)
             await show(context, options, effective)
             return exitCodes.done
           }),
         )
       })
+}
+
+async function checkAsServeDoes(effective: EffectiveConfig): Promise<void> {
+  checkServeSettings(effective)
+  // Imported lazily, so that other commands start without loading the node.
+  const { rejectExposedAddresses } = await import('@quorate/node')
+  rejectExposedAddresses(exposureOf(effective.values))
 }
 
 /** @json config print */

@@ -58,10 +58,14 @@ const imageEnvironment: Environment = Object.fromEntries(
 )
 
 describe('the Docker image', () => {
-  test('the image needs only an id and the advertised addresses to configure a node', async () => {
+  test('the image needs only an id, the advertised addresses and consent to configure a node', async () => {
     expect([...words('ENTRYPOINT'), ...words('CMD')]).toEqual(['quorate', 'serve'])
     const configured = { QUORATE_ID: 'n1', QUORATE_ADVERTISE: 'n1:7400', QUORATE_PEER_ADVERTISE: 'n1:7500' }
-    const settings = await settingsOf(words('CMD'), { ...imageEnvironment, ...configured })
+    await expect(settingsOf(words('CMD'), { ...imageEnvironment, ...configured })).rejects.toMatchObject({
+      actual: { code: exitCodes.usage, err: expect.stringContaining('QUORATE_INSECURE_NETWORK=true') },
+    })
+    const consent = { QUORATE_INSECURE_NETWORK: 'true' }
+    const settings = await settingsOf(words('CMD'), { ...imageEnvironment, ...configured, ...consent })
     expect(settings).toMatchObject({ id: 'n1', data: instruction('VOLUME'), insecureNetwork: true })
   })
 
@@ -91,6 +95,7 @@ test('the nodes of compose.yaml list one another as peers, and each node has a v
     expect(settings['bootstrap']).toEqual(names.map((one) => ({ name: one, address: `${one}:7500` })))
     expect(service.volumes).toEqual([`${name}:${instruction('VOLUME')}`])
     expect(Object.keys(volumes)).toContain(name)
+    for (const opening of ['ports', 'network_mode', 'networks']) expect(service).not.toHaveProperty(opening)
   }
 })
 
@@ -179,6 +184,29 @@ describe('kubernetes.yaml', () => {
     const { startupProbe, readinessProbe, livenessProbe } = container
     const paths = [startupProbe, readinessProbe, livenessProbe].map(({ httpGet }) => httpGet.path)
     expect(paths).toEqual(['/readyz', '/healthz', '/healthz'])
+  })
+
+  test('the NetworkPolicy admits the nodes everywhere, and labelled pods only at their ports', () => {
+    const nodes = { matchLabels: { app: 'quorate' } }
+    const labelled = (label: string): object[] => [
+      { namespaceSelector: {}, podSelector: { matchLabels: { [label]: 'true' } } },
+    ]
+    const operatorPort = container.ports.find(({ name }) => name === 'http')?.containerPort
+    expect(spec).toMatchObject({ selector: nodes })
+    expect(documents.at(-1)).toHaveProperty('spec', {
+      podSelector: nodes,
+      policyTypes: ['Ingress'],
+      ingress: [
+        { from: [{ podSelector: nodes }] },
+        { from: labelled('quorate-client'), ports: forClients.spec.ports.map(({ port }) => ({ port })) },
+        { from: labelled('quorate-monitor'), ports: [{ port: operatorPort }] },
+      ],
+    })
+  })
+
+  test('a pod can write to /tmp', () => {
+    const mount = container.volumeMounts.find(({ mountPath }) => mountPath === '/tmp')
+    expect(spec.template.spec).toHaveProperty('volumes', [{ name: mount?.name, emptyDir: {} }])
   })
 
   test('volumes outlive their pods', () => {

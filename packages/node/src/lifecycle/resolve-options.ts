@@ -5,6 +5,7 @@ import { createRealRuntime, redactAddress, runtimeRefusal } from '@quorate/runti
 import { openLevelStateStore } from '@quorate/storage'
 import { normalizeAddress } from '@quorate/transport'
 import type { NodeCertificate } from './certificate-monitor.ts'
+import { rejectExposedAddresses } from './exposed-addresses.ts'
 import { realNetworks } from './real-networks.ts'
 import type { NodeOptions, QuorateNode } from '../node.ts'
 
@@ -28,12 +29,15 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   const refusal = runtimeRefusal(process.versions, NODE_MIN)
   if (refusal !== null) throw new Error(refusal)
   const { name, advertise, peerAdvertise, bootstrap, join } = options
+  const listen = written(options.listen ?? ANY_LOOPBACK_PORT)
   const peerListen = written(options.peerListen ?? ANY_LOOPBACK_PORT)
   for (const one of ['allowOrigins', 'tls'] as const)
     if (options.runtime !== undefined && options[one] !== undefined)
       throw new RangeError(
         `${one} cannot be combined with a custom runtime: it only applies to the default network`,
       )
+  // The network of a custom runtime is simulated, or lies within the process.
+  if (options.runtime === undefined) rejectExposedAddresses({ ...options, listen, peerListen })
   const events = parseKeyspaceEvents(options.redisNotify ?? '')
   if (events === null)
     throw new RangeError(
@@ -45,7 +49,7 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
     ...options,
     isStandalone,
     events,
-    listen: written(options.listen ?? ANY_LOOPBACK_PORT),
+    listen,
     peerListen,
     ...(advertise === undefined ? {} : { advertise: written(advertise) }),
     ...(peerAdvertise === undefined ? {} : { peerAdvertise: written(peerAdvertise) }),

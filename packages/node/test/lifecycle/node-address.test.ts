@@ -119,7 +119,12 @@ describe('nodes', () => {
   })
 
   it('a single-node cluster may listen on a wildcard address, and gets a warning', () => {
-    const options = resolveNodeOptions({ name: 'n1', dataDirectory: 'nowhere', listen: '0.0.0.0:7400' })
+    const options = resolveNodeOptions({
+      name: 'n1',
+      dataDirectory: 'nowhere',
+      listen: '0.0.0.0:7400',
+      insecureNetwork: true,
+    })
     const warned: unknown[] = []
     new NodeAddresses(options).check(true, (event) => warned.push(event))
     expect(warned).toMatchObject([{ code: 'address_unknown', addresses: ['0.0.0.0:7400'] }])

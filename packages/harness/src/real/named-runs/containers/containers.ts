@@ -61,6 +61,7 @@ async function followManual(engine: Engine): Promise<void> {
     const said = await waitFor(() => inside(node, 'health').catch(() => null), STEP_MS_MAX)
     assert(said !== null, `the cluster is not healthy at ${node}`)
   }
+  await step('the image refuses to start without consent', () => checkRefusal(engine))
   await step('the nodes start', async () => {
     await engine.compose('up', '--detach')
     await untilHealthy('n1')
@@ -104,6 +105,16 @@ async function followManual(engine: Engine): Promise<void> {
   })
   await runApplications('replaced', 7450)
   await step('the containers stop', () => engine.compose('stop'), STOP_MS_MAX)
+}
+
+async function checkRefusal(engine: Engine): Promise<void> {
+  const settings = ['ID=n1', 'ADVERTISE=n1:7400', 'PEER_ADVERTISE=n1:7500', 'BOOTSTRAP=n1=n1:7500']
+  const variables = settings.map((setting) => `--env=QUORATE_${setting}`)
+  await assert.rejects(
+    engine.podman('run', '--name=refused', '--network=none', ...variables, IMAGE),
+    /0\.0\.0\.0:7400 is not a loopback address[^]*QUORATE_INSECURE_NETWORK=true/,
+  )
+  assert.equal((await engine.podman('wait', 'refused')).trim(), '2')
 }
 
 async function runApplications(round: string, redisPort: number): Promise<void> {

@@ -41,6 +41,9 @@ export class Engine {
       `[network]\nnetwork_backend = "netavark"\nnetwork_config_dir = ${folder('networks')}`,
     ]
     writeFileSync(settings, `${sections.join('\n')}\n`)
+    // `podman run` fails if DOCKER_CONFIG names a directory without this file.
+    mkdirSync(path.join(directory, 'docker'), { recursive: true })
+    writeFileSync(path.join(directory, 'docker/config.json'), '{}')
     this.#environment = {
       ...process.env,
       CONTAINERS_STORAGE_CONF: storage,

@@ -12,11 +12,13 @@ import { environmentOf, type Pod, type Probe } from './pod.ts'
 /** The names of the network namespaces. Each is used by one pod only. */
 export const SANDBOXES: readonly string[] = Array.from({ length: 14 }, (_, index) => `pod${index}`)
 
-/** Defines `kubectl` for a shell, so that `kubectl exec POD -- COMMAND` runs in the pod's network and with its variables. */
+/** Defines `kubectl` for a shell, so that `kubectl exec POD [FLAGS] -- COMMAND` runs in the pod's network and with its variables. */
 export const kubectlFunction = (directory: string): string => `
 kubectl() {
   if [ "$1" != exec ]; then command kubectl --kubeconfig "$KUBECONFIG" "$@"; return; fi
-  pod=$2; shift 4; sh "${directory}/exec/$pod" "$@"
+  pod=$2
+  while [ "$1" != -- ]; do shift; done
+  shift 2; sh "${directory}/exec/$pod" "$@"
 }
 `
 
@@ -85,12 +87,22 @@ export class Kubelet {
       `${this.#resource}/persistentvolumeclaims/${claim}`,
     )
     environment['QUORATE_DATA'] = volumeDirectory(this.#directory, bound.spec.volumeName)
+    environment['TMPDIR'] = this.#temporaryDirectory(metadata.uid, spec)
     const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`)
     const command = [...variables, ...this.#network.prefix(sandbox), process.execPath, launcher]
     const script = `exec env ${command.map((word) => `'${word}'`).join(' ')} "$@"\n`
     writeFileSync(path.join(this.#directory, 'exec', metadata.name), script)
     const launch = { program: 'env', arguments: [...command, ...container.args], environment: {} }
     return new Program(metadata.name, this.#directory, launch)
+  }
+
+  /** The directory exists only if the pod mounts an `emptyDir` at /tmp, so that writes fail as on a read-only root file system. */
+  #temporaryDirectory(uid: string, { containers, volumes }: Pod['spec']): string {
+    const directory = path.join(this.#directory, `tmp-${uid}`)
+    const mount = containers[0].volumeMounts.find(({ mountPath }) => mountPath === '/tmp')
+    if (volumes.some(({ name, emptyDir }) => name === mount?.name && emptyDir !== undefined))
+      mkdirSync(directory)
+    return directory
   }
 
   /** Reports the pod's address, and its readiness while it runs. The readiness probe begins once the startup probe has passed. */

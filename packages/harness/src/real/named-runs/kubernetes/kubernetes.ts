@@ -6,7 +6,7 @@
 // kubelet with its startup and readiness probes, `kubectl exec`, the volumes, DNS and kube-proxy are imitated.
 //
 // The run does not cover the image in a pod, the liveness probe, resource limits or the eviction of pods. The profile `restricted` admits
-// the security context, but nothing enforces it.
+// the security context, and the API server validates the NetworkPolicy, but nothing enforces either.
 import { strict as assert } from 'node:assert'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -112,6 +112,8 @@ async function followPage(directory: string, services: Services): Promise<string
   }
   try {
     printLine(`Install: ${await checkPlacement(application, 3)}`)
+    await step('Import or restore', 3)
+    assert.equal(await application.cache.get('greeting'), 'hello')
     await step('Restart or upgrade', 3)
     await step('Add nodes', 5)
     await step('Remove nodes', 3)

@@ -13,6 +13,7 @@ export interface Pod {
     readonly containers: readonly [Container]
     readonly volumes: readonly {
       readonly name: string
+      readonly emptyDir?: object
       readonly persistentVolumeClaim?: { readonly claimName: string }
     }[]
   }

@@ -1,12 +1,15 @@
 // Decides which commands of a connection must not run any more, because their client may have given up on them and written newer values
 // through another connection (docs/correctness.md, rule 53), and which reads have lost their reader (rule 54).
 //
-// After a stall, each waiting write without an open attempt fails, in order. That includes unread and half-read input, and connections that
+// After a long stall, each waiting write without an open attempt fails, in order. That includes unread and half-read input, and connections that
 // are not yet accepted. A transaction that has not started fails whole. Reads, subscribers, and blocked or idle connections go on, and open
 // pops get their replies. No stall extends the deadline of a write, and a planned close excuses neither a stall nor a deadline.
 //
 // Until the old input has ended, the port reads on and holds back its replies. Fresh writes can therefore fail, and a read that was in
 // flight may time out. The port answers sooner if a push or a large reply is due, or if half of the memory for clients is in use.
+//
+// After a short stall, the same holds only for a client that has closed its socket meanwhile. The close arrives behind the client's writes,
+// so no command starts until the old input has ended.
 //
 // After an election, a bundle skips abandoned programs. A call with the SETs or additions of several clients cannot skip one, so the
 // commands of the remaining clients start again, with a new deadline. If an attempt is open, the call goes on (../batch/shared-abort.ts).
@@ -24,13 +27,16 @@ import { prepareCommand } from '../programs/prepare.ts'
 import { unwantedRead } from '../protocol/failure-of.ts'
 import type { StallDetector } from '../state/stall-detector.ts'
 import type { ConnectionCloser } from './connection-closer.ts'
-import { InputMark, type InputMarkDeps } from './input-mark.ts'
+import { afterPoll, InputMark, type InputMarkDeps } from './input-mark.ts'
 import { PlannedClose, type PlannedCloseDeps } from './planned-close.ts'
 import { ReaderCheck, type ReaderCheckDeps } from './reader-check.ts'
 import type { ReplyWriter } from './reply-writer.ts'
 
 const afterStall = new ErrorReply(
   'ERR ABORTED: this node stalled for over 5 seconds while the command waited; nothing was done',
+)
+const afterLeavingInStall = new ErrorReply(
+  'ERR ABORTED: the client closed its connection while this node stalled; nothing was done',
 )
 const afterLeaving = new ErrorReply(
   'ERR ABORTED: the client closed its connection while its commands waited for a leader; nothing was done',
@@ -59,7 +65,7 @@ export class AbandonedCommands implements Abandonment {
   readonly #deps: AbandonedCommandsDeps
   readonly #owner: AbandonedCommandsOwner
   readonly #close: PlannedClose
-  /** The end of the input that has waited through the latest stall, or null if there was none. */
+  /** The end of the input that has waited through the latest long stall, or null if there was none. */
   #stall: InputMark | null = null
   /** The same for the latest election for which a command has waited. */
   #election: InputMark | null = null
@@ -68,6 +74,10 @@ export class AbandonedCommands implements Abandonment {
   #seenWaits = 0
   /** Never cleared. No further command on keys starts, because it could rely on a dropped write, or overtake an open one (rule 33). */
   #hasGivenUp = false
+  /** True from a short stall until the port has seen whether the client has closed its socket meanwhile. */
+  #awaitsClose = false
+  /** Never cleared. All commands of such a client are from before the stall. */
+  #hasLeftInStall = false
 
   constructor(deps: AbandonedCommandsDeps, owner: AbandonedCommandsOwner) {
     this.#deps = deps
@@ -76,7 +86,13 @@ export class AbandonedCommands implements Abandonment {
     this.isUnread = new ReaderCheck(deps).isUnread
     this.#close = new PlannedClose(deps)
     // The other listeners start commands, which ask how the client has left.
-    deps.socket.prependListener('end', this.#close.left).prependListener('error', this.#close.left)
+    deps.socket.prependListener('end', this.#left).prependListener('error', this.#left)
+  }
+
+  readonly #left = (): void => {
+    this.#deps.stalls.check()
+    this.#hasLeftInStall ||= this.#awaitsClose
+    this.#close.left()
   }
 
   get holdsReplies(): boolean {
@@ -85,6 +101,7 @@ export class AbandonedCommands implements Abandonment {
 
   /** Call this before new input is added. */
   received(chunk: Buffer, now: number): void {
+    this.#deps.stalls.check()
     this.noteElections()
     this.#close.received(chunk, now)
   }
@@ -93,6 +110,21 @@ export class AbandonedCommands implements Abandonment {
   stalled(): void {
     this.#stall = new InputMark(this.#deps, false, this.#deps.replies.hold())
     this.isAbandoned = this.#newCheck()
+  }
+
+  /** Call this after a short stall. `pause` keeps commands from starting, until the function that it returns is called. */
+  awaitClose(pause: () => () => void): void {
+    // A node that stalls in every turn must still start commands, so a further stall does not extend the wait.
+    if (this.#awaitsClose) return
+    this.#awaitsClose = true
+    const resume = pause()
+    // Node reports a close one poll after the last input.
+    void new InputMark(this.#deps, false, () =>
+      afterPoll(this.#deps.timers, () => {
+        this.#awaitsClose = false
+        resume()
+      }),
+    )
   }
 
   connectEnded(cache: WaitingClient | null, waitedMs: number): void {
@@ -126,7 +158,7 @@ export class AbandonedCommands implements Abandonment {
   }
 
   isFromBeforeStall(job: Job): boolean {
-    return this.#stall !== null && job.number <= this.#stall.lastJob
+    return this.#hasLeftInStall || (this.#stall !== null && job.number <= this.#stall.lastJob)
   }
 
   refusalOf(job: Job): ErrorReply | null {
@@ -141,7 +173,8 @@ export class AbandonedCommands implements Abandonment {
     if (isUnwanted) return unwantedRead
     const requests = transaction?.commands ?? [request]
     if (hasGivenUp) return requests.some(usesKeysOrPublishes) ? afterLeaving : null
-    return requests.some((one) => writes(one, database)) ? afterStall : null
+    if (!requests.some((one) => writes(one, database))) return null
+    return this.#hasLeftInStall ? afterLeavingInStall : afterStall
   }
 
   #markElection(): void {
@@ -163,7 +196,7 @@ export class AbandonedCommands implements Abandonment {
     return (hasOpenAttempt) => {
       stalls.check()
       if (this.#givesUp()) return true
-      if (stalls.count === count) return false
+      if (stalls.count === count && !this.#hasLeftInStall) return false
       // Only a further attempt can fetch the reply of an open pop, so the call goes on for a client that still waits.
       return !hasOpenAttempt || (this.#hasGivenUp = this.#owner.hasLeft)
     }

@@ -1,5 +1,6 @@
 // Tells which new connections may have waited in the kernel during a stall (docs/internals/redis-port.md, "Abandoned commands").
 import { LISTEN_BACKLOG, type Timers } from '@quorate/runtime'
+import type { StallKind } from '../state/stall-detector.ts'
 import { afterPoll } from './input-mark.ts'
 
 /** Linux holds one connection more than it is asked to. */
@@ -10,31 +11,33 @@ export class AcceptBacklog {
   readonly #timers: Timers
   #accepted = 0
   /** The number of stalls whose connections may still wait. */
-  #stalls = 0
+  readonly #stalls: Record<StallKind, number> = { short: 0, long: 0 }
 
   constructor(timers: Timers) {
     this.#timers = timers
   }
 
-  get mayHoldOldConnections(): boolean {
-    return this.#stalls > 0
+  /** The longest stall through which a connection that is accepted now may have waited, or null if there is none. */
+  get stall(): StallKind | null {
+    if (this.#stalls.long > 0) return 'long'
+    return this.#stalls.short > 0 ? 'short' : null
   }
 
   readonly accepted = (): void => {
     this.#accepted += 1
   }
 
-  stalled(): void {
-    this.#stalls += 1
-    this.#awaitEmpty(this.#accepted + BACKLOG_CONNECTIONS)
+  stalled(kind: StallKind): void {
+    this.#stalls[kind] += 1
+    this.#awaitEmpty(kind, this.#accepted + BACKLOG_CONNECTIONS)
   }
 
   /** A whole poll follows the last old connection, because a port with TLS takes a connection only after it has read from it. */
-  #awaitEmpty(lastOld: number): void {
+  #awaitEmpty(kind: StallKind, lastOld: number): void {
     const before = this.#accepted
     afterPoll(this.#timers, () => {
-      if (this.#accepted > before && before < lastOld) this.#awaitEmpty(lastOld)
-      else this.#stalls -= 1
+      if (this.#accepted > before && before < lastOld) this.#awaitEmpty(kind, lastOld)
+      else this.#stalls[kind] -= 1
     })
   }
 }

@@ -28,7 +28,7 @@ import { ReplyWriter } from './reply-writer.ts'
 import { RequestSource } from './request-source.ts'
 import { shownNameOf } from '../state/command-work.ts'
 import type { ListedClient } from '../state/server-info.ts'
-import type { StallDetector } from '../state/stall-detector.ts'
+import type { StallDetector, StallKind } from '../state/stall-detector.ts'
 import { backgroundTimer } from '../state/port-runtime.ts'
 
 export interface ConnectionDeps
@@ -86,7 +86,7 @@ export class RespConnection
    */
   #isSuspended = false
   #isSliceCheckDue = false
-  /** The number of pending timers that keep the pipeline paused. */
+  /** The number of waits that keep the pipeline paused. */
   #pauses = 0
   /** While true, the connection takes no further command, so that `closeIfIdle` finds it idle. */
   #isDraining = false
@@ -376,13 +376,18 @@ export class RespConnection
    */
   #pauseForIndeterminateWrite(): void {
     this.client.hasIndeterminateWrite = false
+    this.#deps.after(limits.clockSkewMs, this.#pause())
+  }
+
+  /** Starts no job until the returned function is called. */
+  #pause(): () => void {
     this.#pauses += 1
     this.#pipeline.isPaused = true
-    this.#deps.after(limits.clockSkewMs, () => {
+    return () => {
       this.#pauses -= 1
       this.#pipeline.isPaused = this.#pauses > 0
       this.proceed()
-    })
+    }
   }
 
   send(reply: PortReply): number {
@@ -426,8 +431,9 @@ export class RespConnection
     this.#source.releaseRoom(true)
   }
 
-  /** Refuses the writes that the client has sent so far. It starts nothing, because the caller may be in the middle of a call. */
-  processStalled(): void {
+  /** Refuses the writes on which the client may have given up. It starts nothing, because the caller may be in the middle of a call. */
+  processStalled(kind: StallKind): void {
+    if (kind === 'short') return this.abandoned.awaitClose(() => this.#pause())
     this.abandoned.stalled()
     this.#dispatcher.stalled()
   }

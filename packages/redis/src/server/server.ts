@@ -146,7 +146,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const backlog = new AcceptBacklog(timers)
   const { server, close } = createListener(runtime, tls, options.bound, (socket) => {
     const connection = new RespConnection(socket, clientDirectory.nextId(), deps)
-    if (backlog.mayHoldOldConnections) connection.processStalled()
+    if (backlog.stall !== null) connection.processStalled(backlog.stall)
     counters.add(connection, socket)
     connections.add(connection)
     void connection.ended.then(() => connections.delete(connection))
@@ -196,9 +196,9 @@ function watchStalls(
 ): () => void {
   const unwatch = stalls.watch(
     () => contact.members().length > 1,
-    () => {
-      backlog.stalled()
-      for (const connection of connections) connection.processStalled()
+    (kind) => {
+      backlog.stalled(kind)
+      for (const connection of connections) connection.processStalled(kind)
     },
   )
   const checker = backgroundInterval(runtime.timers, CHECK_MS, () => stalls.check())

@@ -17,6 +17,8 @@ const WRITE = 'hincrby h f 1'
 const REFUSED =
   '-ERR ABORTED: this node stalled for over 5 seconds while the command waited; nothing was done'
 
+const LEFT = '-ERR ABORTED: the client closed its connection while this node stalled; nothing was done'
+
 const contactOf = (...names: string[]): ClusterContact => ({
   reachesLeader: () => true,
   shardMap: () => null,
@@ -60,13 +62,88 @@ it('unread writes fail in their order, reads between them run, and so does the n
 })
 
 it.each([
-  ['a short stall', {}, 1_000],
+  ['a short stall', {}, 4_000],
   ['a stall of the only node', { contact: contactOf('n1') }, 60_000],
 ])('%s refuses nothing', async (_, options, ms) => {
   const { connect, stall } = await openPort(options)
   const reply = (await connect()).ask(WRITE)
   stall(ms)
   expect(await reply).toBe(':1\r\n')
+})
+
+it.each([1, 2_000])(
+  'after a short stall, the %i writes of a client that has closed its side fail, and its reads run',
+  async (count) => {
+    const { connect, stall, leader } = await openPort()
+    const { socket } = await connect()
+    const lines = linesOf(socket)
+    socket.end(`${`${WRITE}\r\n`.repeat(count)}hlen h\r\n`)
+    stall(1_001)
+    expect([...new Set(await lines(count + 1)), ...leader.writes]).toEqual([LEFT, ':0'])
+  },
+)
+
+it.each(['destroy', 'resetAndDestroy'] as const)(
+  'after a short stall, the write of a socket that has ended with %s is dropped, and an open socket writes',
+  async (close) => {
+    const { connect, stall, server, leader } = await openPort()
+    const [{ socket }, open] = [await connect(), await connect()]
+    socket.write(`${WRITE}\r\n`)
+    socket[close]()
+    const reply = open.ask(WRITE)
+    stall(4_000)
+    expect(await reply).toBe(':1\r\n')
+    await until(() => server.clients()).toHaveLength(1)
+    expect(leader.writes).toHaveLength(1)
+  },
+)
+
+it('after a short stall, connections that the port has not accepted write only if they are open', async () => {
+  const { address, accepted, stall } = await openPort()
+  const sockets = Array.from({ length: 20 }, () => net.connect(address))
+  await Promise.all(sockets.map((socket) => once(socket, 'connect')))
+  const replies = sockets.map(async (socket, at) => {
+    socket[at % 2 === 0 ? 'end' : 'write'](writeOf(1))
+    return (await linesOf(socket)(1))[0]
+  })
+  expect(accepted.length).toBeLessThan(10)
+  stall(4_000)
+  expect(await Promise.all(replies)).toEqual(sockets.map((_, at) => (at % 2 === 0 ? LEFT : ':0')))
+})
+
+it('a short stall drops no write of a client that had closed its side before', async () => {
+  const { connect, stall, hold } = await openPort()
+  const { socket, atPort } = await connect()
+  const lines = linesOf(socket)
+  const release = hold()
+  socket.end(writeOf(1).repeat(1_000))
+  await until(() => atPort.readableEnded).toBe(true)
+  stall(2_000)
+  release()
+  expect([...new Set(await lines(1_000))]).toEqual([':0'])
+})
+
+it('a pipeline of 20 MB on an open connection loses no write in a short stall', async () => {
+  const { connect, stall } = await openPort()
+  const { socket } = await connect()
+  const lines = linesOf(socket)
+  socket.write(writeOf(50_000).repeat(400))
+  stall(2_000)
+  expect([...new Set(await lines(400))]).toEqual([':0'])
+}, 30_000)
+
+it('a node that stalls briefly in every turn still serves writes', async () => {
+  const shared = createSharedState(375_000, { runtime: testRuntime })
+  const { connect, stall } = await openPort({ shared })
+  const { ask } = await connect()
+  let turn = setImmediate(function again() {
+    stall(1_001)
+    // The port's timer would be due after a real stall.
+    shared.stalls.check()
+    turn = setImmediate(again)
+  })
+  onTestFinished(() => clearImmediate(turn))
+  expect(await ask(WRITE)).toBe(':1\r\n')
 })
 
 it.each([2, 4, 20])(

@@ -20,11 +20,11 @@ function shown(reply: PortReply): unknown {
 
 export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
   const messages: string[] = []
-  const publish = async ({ payload }: { payload: Buffer }) => messages.push(String(payload))
+  const publishCommitted = async ({ payload }: { payload: Buffer }) => messages.push(String(payload))
   const context = {
     cache: store,
     client: newClient(1, 'test', 0, new TimeSlice(testRuntime)),
-    subscriber: { isInSubscriberMode: false, client: { countReceivers: async () => 0, publish } },
+    subscriber: { isInSubscriberMode: false, client: { countReceivers: async () => 0, publishCommitted } },
     batcher: new Batcher(store as unknown as BatchClient, { timers: createRealTimers(), idleMs: () => 0 }),
     ...createSharedState(undefined, { runtime: testRuntime }),
     server: { isCluster: false, writesAllKeys: () => false },

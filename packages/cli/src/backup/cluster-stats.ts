@@ -1,5 +1,5 @@
-// Extracts the statistics that backup, export and import need from the nodes' status, which any token may read. Unreachable nodes are skipped.
-import { type CallOptions, listNodes } from '@quorate/inspection'
+// Extracts the statistics that backup, restore, export and import need from the nodes' status, which any token may read. Unreachable nodes are skipped.
+import { cacheTotals, type CallOptions, listNodes } from '@quorate/inspection'
 import type { CliCache } from '../context.ts'
 
 type StatusSource = Pick<CliCache, 'status'>
@@ -12,6 +12,14 @@ export async function nodesOf(
   { signal }: CallOptions,
 ): Promise<ReturnType<typeof listNodes>> {
   return listNodes(await cache.status({ signal, timeout: STATUS_TIMEOUT_MS }).catch(() => []))
+}
+
+/** Resolves with the limit in bytes, or 0 for no limit. Only if no node answers is it the limit with which the cluster was created. */
+export async function fetchSizeLimit(
+  cache: Pick<CliCache, 'status' | 'shardMap'>,
+  call: CallOptions,
+): Promise<number> {
+  return cacheTotals(await nodesOf(cache, call), cache.shardMap()).maxBytes
 }
 
 /** Resolves with false only if every node has responded, and none has a lock or another entry with `evict: false`. */

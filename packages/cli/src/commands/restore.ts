@@ -17,7 +17,7 @@ import { QuorateError, type RedisSettings } from '@quorate/protocol'
 import { avoidFastApiCalls } from '@quorate/server'
 import { Option } from 'commander'
 import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
-import { fetchSizeLimit } from '../backup/size-limit.ts'
+import { fetchSizeLimit } from '../backup/cluster-stats.ts'
 import type { BackupHeader } from '../backup/format.ts'
 import { parseRate } from '../usage/arguments.ts'
 import { openRateLimiter, type RateFlags } from '../backup/default-rate.ts'
@@ -163,10 +163,7 @@ async function restore(
     )
   const checking = reportProgress(context, () => 'verifying the backup before restoring')
   const checked = await checkBackup(source, select).finally(() => checking.end())
-  const bytesMax = await fetchSizeLimit(
-    { admin: cache.admin, shardMap: () => cache.shardMap() },
-    { signal, timeout },
-  )
+  const bytesMax = await fetchSizeLimit(cache, { signal, timeout })
   const target = await inspectTarget(
     {
       cache,

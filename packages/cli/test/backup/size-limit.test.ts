@@ -1,15 +1,14 @@
 // What a restore compares the size of a backup with.
-import type { ClusterView, ShardMap } from '@quorate/client'
+import type { NodeReport } from '@quorate/client'
 import { expect, test } from 'vitest'
-import { fetchSizeLimit } from '../../src/backup/size-limit.ts'
+import { answered, nodeStatus, shardMap, unanswered } from '../../../inspection/test/support/reports.ts'
+import { fetchSizeLimit } from '../../src/backup/cluster-stats.ts'
 
-test('the current size limit is used, or the initial limit if the cluster view does not report a limit', async () => {
-  const options = { timeout: 1_000, signal: new AbortController().signal }
-  const shardMap = (): ShardMap => ({ bytesMax: 7 }) as ShardMap
-  const kept = (view: () => Promise<Partial<ClusterView>>): Promise<number> =>
-    fetchSizeLimit({ admin: { view: view as () => Promise<ClusterView> }, shardMap }, options)
-  expect(await kept(async () => ({ maxBytes: 5 }))).toBe(5)
-  expect(await kept(async () => ({ maxBytes: 0 }))).toBe(0)
-  expect(await kept(async () => ({}))).toBe(7)
-  expect(await kept(() => Promise.reject(new Error('not allowed')))).toBe(7)
+test("the size limit comes from the nodes' status, which any token may read, or else from the bootstrap", async () => {
+  const call = { timeout: 1_000, signal: new AbortController().signal }
+  const limitOf = (...reports: NodeReport[]): Promise<number> =>
+    fetchSizeLimit({ status: async () => reports, shardMap: () => ({ ...shardMap([]), bytesMax: 7 }) }, call)
+  expect(await limitOf(unanswered('n1'), answered(nodeStatus('n2', [], { maxBytes: 5 })))).toBe(5)
+  expect(await limitOf(answered(nodeStatus('n1', [], { maxBytes: 0 })))).toBe(0)
+  expect(await limitOf(unanswered('n1'))).toBe(7)
 })

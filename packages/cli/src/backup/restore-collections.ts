@@ -1,6 +1,7 @@
 // The last step of a restore: writes the collections that have pages (docs/operations/backup.md, "Collections and queues").
-import { type CopiedEntry, QuorateError } from '@quorate/protocol'
+import { type CopiedEntry, isLargeValueHead, QuorateError } from '@quorate/protocol'
 import { type CollectionOutcome, CollectionWriter } from './collection-writer.ts'
+import { hasTags } from './foreign-tags.ts'
 import { sizeOf } from './format.ts'
 import {
   isInOccupiedDatabase,
@@ -58,6 +59,10 @@ async function writeFullBatches(
   const batch: CopiedEntry[] = []
   let [bytes, hasStarted] = [0, false]
   for await (const page of pages) {
+    if (work.isForeign && !hasStarted && batch.length === 0 && beginsTaggedValue(head, page)) {
+      counts.leftOut.tagged += 1
+      return null
+    }
     batch.push(page)
     bytes += sizeOf(page)
     if (batch.length < BATCH_PAGES && bytes < BATCH_BYTES) continue
@@ -71,6 +76,10 @@ async function writeFullBatches(
   }
   return { writer, pages: batch, hasStarted }
 }
+
+/** The tags of a large value are in its first page, after the value's type and the mark of a page. */
+const beginsTaggedValue = (head: CopiedEntry, firstPage: CopiedEntry): boolean =>
+  isLargeValueHead(head.value, 1) && hasTags(firstPage.value.subarray(2))
 
 async function finishAll(
   work: RestoreDeps,

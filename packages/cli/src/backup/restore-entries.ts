@@ -14,6 +14,7 @@ import {
 } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
 import { FAILED_MAX, writeEntries } from './bulk-writer.ts'
+import { hasTags } from './foreign-tags.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, EMPTY_TOTALS, sizeOf } from './format.ts'
 import { chargeOf, type EntryRateLimiter } from './rate-limiter.ts'
 import { RedisContent, type RestoreTarget } from './restore-target.ts'
@@ -54,8 +55,8 @@ export interface RestoreCounts {
   expired: number
   /** Skipped Keyv entries: their namespace was cleared before the backup, or the file lacks the namespace's generation key. */
   cleared: number
-  /** Skipped entries by reason. The reason `keys` means excluded by `--prefix` or `--except`. */
-  readonly leftOut: Record<SkipReason | 'loads', number>
+  /** Skipped entries by reason. The reason `keys` means excluded by `--prefix` or `--except`, and `tagged` means tagged in another cluster. */
+  readonly leftOut: Record<SkipReason | 'loads' | 'tagged', number>
   /** Keys whose database from 16 to 31 is `occupied`, and collections that are `tooLarge` for their shard or `incomplete` in the file. */
   readonly unrestorable: Record<'occupied' | 'tooLarge' | 'incomplete', number>
   /** Refused entries by error code. */
@@ -68,7 +69,7 @@ export const emptyRestoreCounts = (): RestoreCounts => ({
   present: 0,
   expired: 0,
   cleared: 0,
-  leftOut: { keys: 0, sessions: 0, locks: 0, loads: 0 },
+  leftOut: { keys: 0, sessions: 0, locks: 0, loads: 0, tagged: 0 },
   unrestorable: { occupied: 0, tooLarge: 0, incomplete: 0 },
   refused: {},
 })
@@ -202,6 +203,8 @@ export interface RestoreDeps {
   readonly select: Selection
   readonly target: RestoreTarget
   readonly replaces: boolean
+  /** True if the backup was made of another cluster, whose tags mean nothing here. */
+  readonly isForeign: boolean
   /** Returns the cluster's current log clock in ms. */
   readonly clock: () => number
   /** How far `clock` is ahead of the wall clock, on which the saved deadlines are. Default: 0. */
@@ -261,6 +264,7 @@ async function* selectedEntries(
       counts.entries += 1
       const skipReason = work.select(entry)
       if (skipReason !== null) counts.leftOut[skipReason] += 1
+      else if (work.isForeign && hasTags(entry.value.subarray(1))) counts.leftOut.tagged += 1
       else if (isInOccupiedDatabase(work, entry)) counts.unrestorable.occupied += 1
       else if (pageBytesOf(entry) === 0) {
         // Copy the entry, because with views each write in flight could keep another chunk of the file in memory.

@@ -14,7 +14,7 @@ import { SavedGenerations } from '../backup/saved-generations.ts'
 import { includesSessions, selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
 import { reportProgress } from '../backup/report-progress.ts'
-import { reportFailure, withCache } from '../connection/client-options.ts'
+import { reportFailure, tagScopeOption, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { storedCodec } from '../files/stored-value.ts'
@@ -97,6 +97,7 @@ export const addImport: AddCommand = (program, context, finish) => {
     .option('--replace', 'overwrite existing keys, which are otherwise kept')
     .option('--ttl <duration>', 'give every entry this time to live, even if it has expired', parseTtl)
     .option('--no-evict', 'never evict the entries')
+    .addOption(tagScopeOption())
     .option('--check', 'only read the file and list invalid lines; needs no cluster')
     .addHelpText(
       'after',
@@ -189,7 +190,7 @@ async function write(
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
   const { counts, last } = indexed
-  const { replace = false, evict, ttl } = options
+  const { replace = false, evict, ttl, tagScope } = options
   const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
   const [evictions, clockLeadOf, rateLimiter] = await Promise.all([
     countEvictions(cache, call),
@@ -198,7 +199,7 @@ async function write(
   ])
   const startedAt = performance.now()
   const progress = reportProgress(context, () => progressOf(counts, performance.now() - startedAt))
-  const target = { cache, call, rateLimiter, replace, evict, ttl, clockLeadOf }
+  const target = { cache, call, rateLimiter, replace, evict, ttl, tagScope, clockLeadOf }
   const [end] = await Promise.allSettled([importEntries(indexed, last, target)])
   progress.end()
   // A failed import may already have changed the cluster, so print the summary before the error.
@@ -248,6 +249,7 @@ async function printSummary(
       counts.sessions,
       `left out: ${counts.sessions === 1 ? 'a session' : 'sessions'}; use --prefix '' to include sessions`,
     ],
+    [counts.tagged, 'left out: tagged in another cluster, or in a scope that --tag-scope must name'],
     [counts.leftOut, 'left out by --prefix and --except'],
     [counts.refused, 'refused'],
     [counts.unknown, 'possibly written; run the same command again'],

@@ -190,8 +190,11 @@ async function restore(
       const clockLeadMs = await fetchSmallestClockLead(cache, { signal, timeout })
       const clocks = { clock: await raiseVersions(cluster, checked, timeoutMs), clockLeadMs }
       const { sleep } = cluster
-      const replaces = options.replace === true
-      const work = { cache, call, source, checked, select, target, replaces, rateLimiter, sleep, ...clocks }
+      const modes = {
+        replaces: options.replace === true,
+        isForeign: checked.header.cluster !== cluster.map().clusterId,
+      }
+      const work = { cache, call, source, checked, select, target, rateLimiter, sleep, ...modes, ...clocks }
       await restoreEntries(work, counts)
       await restoreCollections(work, counts)
     })
@@ -243,7 +246,7 @@ const progressOf = ({ entries, written }: RestoreCounts, { totals }: CheckedBack
 
 export function summaryOf(counts: RestoreCounts, seconds: number): string {
   const { written, present, expired, cleared, leftOut, unrestorable, refused } = counts
-  const { sessions, locks, keys, loads } = leftOut
+  const { sessions, locks, keys, loads, tagged } = leftOut
   const lines: readonly [number, string][] = [
     [written, `written, in ${humanDuration(seconds * 1_000)}`],
     [
@@ -260,6 +263,7 @@ export function summaryOf(counts: RestoreCounts, seconds: number): string {
         ? `session or lock, left out; use --prefix '' to include it`
         : `sessions and locks, left out; use --prefix '' to include them`,
     ],
+    [tagged, 'left out: tagged in another cluster'],
     [keys, 'left out by --prefix and --except'],
     [loads, loads === 1 ? 'getOrSet placeholder, left out' : 'getOrSet placeholders, left out'],
     [

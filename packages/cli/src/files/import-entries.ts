@@ -6,6 +6,7 @@
 import type { CallOptions } from '@quorate/inspection'
 import { isCollectionKey, limits, pinnedDatabaseOf, QuorateError } from '@quorate/protocol'
 import { type BulkWriteDeps, FAILED_MAX, writeEntries } from '../backup/bulk-writer.ts'
+import { foreignTagsTest } from '../backup/foreign-tags.ts'
 import { chargeOf } from '../backup/rate-limiter.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
 import { isSession, type KeySelection } from '../backup/selection.ts'
@@ -34,6 +35,8 @@ export interface ImportCounts {
   locks: number
   /** Entries of a session store, which would sign users in again. `--prefix` includes them. */
   sessions: number
+  /** Entries with tags of another cluster, or of a scope that is neither `--tag-scope` nor a prefix of the key. */
+  tagged: number
   /** Lines that `--prefix` and `--except` exclude, and the state of tags. */
   leftOut: number
   refused: number
@@ -50,6 +53,7 @@ export const emptyImportCounts = (): ImportCounts => ({
   superseded: 0,
   locks: 0,
   sessions: 0,
+  tagged: 0,
   leftOut: 0,
   refused: 0,
   unknown: 0,
@@ -103,7 +107,11 @@ export async function indexFile(
 }
 
 /** Reads the file again, yields the entries to write, and tallies all other lines in `counts`. */
-export async function* selectedEntries(deps: ImportDeps, last: LastLineIndex): AsyncGenerator<EntryLine> {
+export async function* selectedEntries(
+  deps: ImportDeps,
+  last: LastLineIndex,
+  hasForeignTags?: (entry: EntryLine) => boolean,
+): AsyncGenerator<EntryLine> {
   const { file, select, includesSessions, counts, refusals } = deps
   for await (const lines of file.lines()) {
     for (const line of lines) {
@@ -119,6 +127,7 @@ export async function* selectedEntries(deps: ImportDeps, last: LastLineIndex): A
         isSession(line.key, line.stored, (line.expiresAt ?? line.ttl) !== undefined)
       )
         counts.sessions += 1
+      else if (hasForeignTags?.(line) === true) counts.tagged += 1
       else if (isCollection(line.stored) || isCollectionKey(line.key)) {
         counts.refused += 1
         refusals.add(
@@ -135,6 +144,7 @@ export interface ImportTarget extends Pick<BulkWriteDeps<EntryLine>, 'call' | 'r
   /** Must use the `raw` codec. */
   readonly cache: Pick<CliCache, 'set' | 'shardMap'>
   readonly evict: boolean
+  readonly tagScope: string | undefined
   /** A TTL in ms that overrides each entry's own expiry. */
   readonly ttl: number | undefined
   /** Returns how far the log clock of the key's shard is ahead of the wall clock, in ms. */
@@ -166,7 +176,7 @@ export function importEntries(deps: ImportDeps, last: LastLineIndex, target: Imp
       }),
       onFailure: failureRecorder(deps),
     },
-    selectedEntries(deps, last),
+    selectedEntries(deps, last, foreignTagsTest(cache.shardMap().clusterId, target.tagScope)),
   )
 }
 

@@ -38,7 +38,7 @@ test('an unfinished drain writes "1 replica" in the singular', () => {
 
 test('the restore summary uses the singular or plural for skipped sessions and locks', () => {
   const summary = (sessions: number, locks: number): string =>
-    summaryOf({ ...emptyRestoreCounts(), leftOut: { sessions, locks, keys: 0, loads: 0 } }, 1)
+    summaryOf({ ...emptyRestoreCounts(), leftOut: { sessions, locks, keys: 0, loads: 0, tagged: 0 } }, 1)
   expect(summary(0, 1)).toContain('\n1 session or lock, left out')
   expect(summary(1, 1)).toContain('\n2 sessions and locks, left out')
 })

@@ -2,8 +2,7 @@
 //
 // A near cache parses the header once, and checks a hit synchronously if it holds the `tag/` keys. Otherwise reads share a lookup, but
 // only one that has not started. A watch holds back later events and its cursor during a check.
-import { createHash } from 'node:crypto'
-import { type Position, QuorateError, type TagHeader } from '@quorate/protocol'
+import { type Position, QuorateError, type TagHeader, tagOriginOf, wildcardOriginOf } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Duration } from '../api/duration.ts'
 import type { Moment, OperationOptions } from '../api/options.ts'
@@ -82,14 +81,14 @@ export class TagScope {
     if (this.#knownOrigin !== null) return this.#knownOrigin
     const { clusterId } = this.#topology
     if (clusterId === null) return ''
-    this.#knownOrigin = originOf(`${clusterId}\0${this.name}`)
+    this.#knownOrigin = tagOriginOf(clusterId, this.name)
     return this.#knownOrigin
   }
 
   /** The origin that entries with wildcards are stored with. */
   get wildcardOrigin(): string {
     if (this.origin === '') return ''
-    this.#knownWildcardOrigin ??= originOf(`wildcards\0${this.origin}`)
+    this.#knownWildcardOrigin ??= wildcardOriginOf(this.origin)
     return this.#knownWildcardOrigin
   }
 
@@ -390,8 +389,6 @@ export class TagScope {
     return state?.sibling ?? this.#lookup('hard', tag, options)
   }
 }
-
-const originOf = (name: string): string => createHash('sha256').update(name).digest('hex').slice(0, 16)
 
 const worstOf = (all: readonly Freshness[]): Freshness =>
   all.includes('dead') ? 'dead' : all.includes('stale') ? 'stale' : 'fresh'

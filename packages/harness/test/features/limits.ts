@@ -66,7 +66,7 @@ export const limits: readonly Limit[] = [
     rows: /^tagged entry|^Next/,
     outcome: 'lost',
     page: 'operations/backup.md',
-    sentence: 'In another cluster, all tagged entries are misses.',
+    sentence: 'Another cluster leaves tagged entries out, and counts them.',
   },
   {
     columns: ['import', 'import --prefix'],

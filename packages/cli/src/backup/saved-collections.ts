@@ -55,17 +55,26 @@ function ownerOf({ value }: CopiedEntry): Uint8Array | null {
 
 /**
  * Returns a filter for the entries of one shard copy, which selects pages by the key that their owner record names. It must see the entries
- * in order: the owner records of a slot sort before its pages.
+ * in order: the owner records of a slot sort before its pages. The keys of Redis databases sort before both, so the filter also drops the
+ * pages of their flushed, deleted and expired collections, which the cluster frees only later.
  */
 export function withPagesOf(select: Selection): (entry: CopiedEntry) => boolean {
+  const heads = new Set<string>()
   const ids = new Set<string>()
   let slot = -1
   return (entry) => {
-    if (!isCollectionKey(entry.key)) return select(entry) === null
-    if (slotOf(entry.key) !== slot) ids.clear()
+    const header = pageBytesOf(entry) > 0 ? headerOf(entry) : null
+    if (header === null && !isCollectionKey(entry.key)) return select(entry) === null
+    if (slotOf(entry.key) !== slot) for (const seen of [heads, ids]) seen.clear()
     slot = slotOf(entry.key)
+    if (header !== null) {
+      heads.add(hexOf(header.id) + mapKeyOf(entry.key))
+      return select(entry) === null
+    }
     const key = isOwnerKey(entry.key) ? ownerOf(entry) : null
-    if (key !== null && select({ ...entry, key }) === null) ids.add(idOf(entry))
+    const mayHaveHead =
+      key !== null && (Buffer.compare(key, entry.key) > 0 || heads.has(idOf(entry) + mapKeyOf(key)))
+    if (mayHaveHead && select({ ...entry, key }) === null) ids.add(idOf(entry))
     return ids.has(idOf(entry))
   }
 }

@@ -29,7 +29,7 @@ import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
 import { CollectionWriter } from '../../src/backup/collection-writer.ts'
 import { addToTotals, EMPTY_TOTALS } from '../../src/backup/format.ts'
-import { headerOf } from '../../src/backup/saved-collections.ts'
+import { headerOf, withPagesOf } from '../../src/backup/saved-collections.ts'
 import { emptySlotBitmap } from '../../src/backup/slot-bitmap.ts'
 import { connectFromHere } from '../../src/connection/container-client.ts'
 import type { CliContext } from '../../src/context.ts'
@@ -243,6 +243,16 @@ test.each([2, MANY])(
     await untilRows(count + 2)
   },
 )
+
+test('a backup lacks the pages of a flushed collection, even if its key or its id is in use again', () => {
+  const [, ...flushed] = collection(`${DB16}cart`, 1, 3)
+  const [imitation] = collection(`${DB16}imitation`, 1, 3)
+  const [head, ...pages] = collection(`${DB16}cart`, 2, 3)
+  const inKeyOrder = (entries: CopiedEntry[]) =>
+    entries.toSorted((one, other) => Buffer.compare(one.key, other.key))
+  const copied = inKeyOrder([head, imitation, ...flushed, ...pages])
+  expect(copied.filter(withPagesOf(() => null))).toEqual(inKeyOrder([head, imitation, ...pages]))
+})
 
 test('a restore keeps the deadline of a collection, and skips an expired collection', async () => {
   const expiring = (name: string, expiresAt: number): CopiedEntry[] => {

@@ -9,6 +9,8 @@ type Members = Readonly<Record<string, unknown>>
 /** The members that `consul kv export` writes, the last two only in the Enterprise edition. */
 const CONSUL_MEMBERS = new Set(['key', 'flags', 'value', 'namespace', 'partition'])
 const CONSUL_FILTER = '{key, value, base64: true}'
+/** A record without a lease may have none, 0 or "0", and jq counts the last two as true. */
+const HAS_LEASE = '(.lease // 0 | tonumber) != 0'
 
 /**
  * Refuses a file that is one JSON document, and names the command that turns it into lines. `start` is the start of its text.
@@ -72,7 +74,9 @@ export function refuseLease(members: Members): void {
   if (isOfEtcd(members) && Number(members['lease'] ?? 0) !== 0)
     throw new AmbiguousEntryError(
       'the key has a lease of etcd, but the file does not say when the lease ends',
-      `add --ttl, or leave such keys out: jq -c 'select(.lease | not)' FILE | quorate import -`,
+      `--ttl applies to every line, so import the keys in two parts: ` +
+        `jq -c 'select(${HAS_LEASE} | not)' FILE | quorate import - && ` +
+        `jq -c 'select(${HAS_LEASE})' FILE | quorate import - --ttl DURATION`,
     )
 }
 

@@ -1,6 +1,6 @@
 // Translates stored keys and database numbers into the names that applications use. `quorate hot` shares this with the page.
 
-/** Matches the prefixes of packages/redis-commands/src/databases.ts, which a browser cannot load. */
+/** Mirrors packages/protocol/src/keys/database-of-key.ts, which a browser cannot load. A test compares the two. */
 const DATABASE_PREFIX = /^\0db(?:([1-9]|1[0-5])\0|(1[6-9]|2\d|3[01])\0\{\2\})/
 /** Matches the keys of a scope's tag state (docs/internals/tags.md, "Stored form"). A `#` begins the hash of a long name. */
 const TAG_STATE = /^([^\0]*)\0tags\{[\da-f]{4}\}(?:head$|(tag|hard|family)(?:\/|(?=#)))/

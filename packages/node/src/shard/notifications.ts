@@ -1,11 +1,13 @@
 // Turns the change of an entry into Redis's keyspace notifications.
 import {
   type ChannelMessage,
+  databaseOfKey,
   isCollectionHead,
   isLargeValueHead,
   keyspaceEvents,
   pinnedDatabaseOf,
   pinnedDatabases,
+  splitKey,
   TOPIC_BYTES_MAX,
 } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
@@ -22,9 +24,6 @@ const classes = {
   evicted: keyspaceEvents.evicted,
 }
 type KeyEvent = keyof typeof classes
-
-/** The Redis port adds this prefix to the keys of every database except database 0. */
-const DATABASE = /^\0db(\d{1,2})\0/
 
 /** `clock` is the log time of the change. A fill placeholder is treated as a missing key. */
 function eventsOf(
@@ -53,10 +52,9 @@ export function notificationsOf(change: EntryChange, clock: number, wanted: numb
   const events = eventsOf(change, clock).filter((event) => (wanted & classes[event]) !== 0)
   if (events.length === 0) return []
   const key = Buffer.from(change.key)
-  const [prefix = '', database = '0'] = (key[0] === 0 ? DATABASE.exec(key.toString('latin1')) : null) ?? []
+  const { name } = splitKey(key)
   const pinned = pinnedDatabaseOf(key)
-  const name = key.subarray((pinned?.prefix ?? prefix).length)
-  const number = pinned === undefined ? database : pinnedDatabases.indexOf(pinned)
+  const number = pinned === undefined ? Math.max(0, databaseOfKey(key)) : pinnedDatabases.indexOf(pinned)
   const messages: ChannelMessage[] = []
   for (const event of events) {
     if ((wanted & keyspaceEvents.keyspace) !== 0) {

@@ -1,7 +1,5 @@
 // Groups keys by the prefixes of their names.
-import { DATABASES, prefixOf } from '@quorate/redis-commands'
-
-const DATABASE_NUMBER = /^\0db(\d\d?)\0/
+import { splitKey } from '@quorate/protocol'
 
 /**
  * Returns the prefixes of a name up to its first and second `:` or `/`, the separators by which keys are usually grouped. If `below` is
@@ -22,9 +20,9 @@ export function prefixesOf(name: string, below: string): string[] | null {
 /** Returns where the prefix ends in the name, or -1. Operators type the names that Redis clients use, which follow a database's prefix. */
 function endOf(prefix: string, name: string): number {
   if (name.startsWith(prefix)) return prefix.length
-  const database = Number(DATABASE_NUMBER.exec(name)?.[1] ?? DATABASES)
-  if (database >= DATABASES) return -1
-  const { length } = prefixOf(database)
+  // Only the keys of databases and internal keys begin with a zero byte, so other keys need no copy.
+  if (!name.startsWith('\0')) return -1
+  const { length } = splitKey(Buffer.from(name, 'latin1')).head
   return name.startsWith(prefix, length) ? length + prefix.length : -1
 }
 

@@ -36,6 +36,7 @@ export function printRun(
 function sourceOf(call: RecordedCall, gate: string | null): string {
   const { client, method, operand, options } = call
   if (client === 'clock') return `sleep(${TICK_MS})`
+  if (client === 'cli') return `roundTrip(${text(method)}, ${text(operand)})`
   if (client === 'redis')
     return `${call.inDatabase ? 'redis' : 'redisCluster'}.call(${commandOf(call).map(text).join(', ')})`
   const store = client + (call.inDatabase ? '.database(0)' : '')

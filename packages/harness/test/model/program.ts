@@ -69,7 +69,16 @@ export interface UserFunction {
   readonly returns?: Value
 }
 
-export type ClientName = 'a' | 'b' | 'redis' | 'clock'
+/** The operand of `backup` and `export`, which stand for a round trip through a file. */
+export interface Trip {
+  /** Otherwise the entries return to their own cluster, after a wipe. */
+  readonly isToOtherCluster: boolean
+  /** The store in which a Keyv namespace goes along. */
+  readonly keyvIn: 'cache' | 'database' | undefined
+}
+
+/** `c` and `d` connect after a round trip. */
+export type ClientName = 'a' | 'b' | 'c' | 'd' | 'redis' | 'cli' | 'clock'
 
 export interface Call {
   readonly client: ClientName

@@ -1,5 +1,6 @@
 // Runs programs on real clients and nodes in virtual time, and records what they see.
 import type { Client } from '@quorate/client'
+import { expect } from 'vitest'
 import { PortConnection } from '../../src/shared/workload/port-connection.ts'
 import type { Argv } from '../../src/shared/workload/program-calls.ts'
 import { SimulatedPorts } from '../../src/simulator/seed/simulated-ports.ts'
@@ -14,6 +15,7 @@ import {
   scopeOf,
   storedKey,
   TICK_MS,
+  type Trip,
 } from './program.ts'
 import { callRedis } from './redis-calls.ts'
 
@@ -26,6 +28,8 @@ const HANG_MS = 20 * TICK_MS
 const TIMEOUT_MS = 60 * TICK_MS
 /** The background work of a call has ended after this time, and a watch has caught up. */
 const QUIET_MS = 150
+/** A round trip takes less than this. */
+const TRIP_MS = 250
 const MAY_WAIT_FOR_FUNCTIONS = /^(getOrSet|update|transaction|lock|lead|close|settled)$/
 
 /** A line of the program as it ran. */
@@ -36,6 +40,12 @@ export interface RunRecord {
   readonly lines: readonly Line[]
   /** A call that has not settled although nothing held it back. */
   readonly hung: RecordedCall | undefined
+}
+
+/** Carries out the round trips of programs (round-trip.ts). */
+export interface Traveller {
+  targetOf(trip: Trip): ModelCluster
+  travel(call: Call, tagScope: string): Promise<unknown>
 }
 
 /** Starting a cluster costs as much as many programs, so they share one. Each has a tag scope of its own, and its keys are deleted at its end. */
@@ -57,14 +67,28 @@ export class ModelCluster {
   }
 
   static async start(options: { seed: number; nodes: number; shards: number }): Promise<ModelCluster> {
-    const cluster = new ModelCluster(await NearWorld.start(options))
+    const cluster = new ModelCluster(await NearWorld.start({ ...options, allowAdmin: true }))
     await cluster.#send([false, true], [['SET', 'first', 1], ['FLUSHDB']])
     return cluster
   }
 
-  async run(program: Program): Promise<RunRecord> {
+  async run(program: Program, traveller?: Traveller): Promise<RunRecord> {
     this.programs += 1
-    const record = await new ProgramRun(this).run(program)
+    const run = new ProgramRun(this, traveller)
+    const record = await run.run(program)
+    for (const cluster of new Set([this, run.cluster])) await cluster.#cleanUp(record)
+    return record
+  }
+
+  /** Deletes the programs' keys in both stores. The state of tags stays. */
+  wipe(): Promise<void> {
+    return this.#send(
+      [false, true],
+      KEYS.map((key) => ['DEL', key]),
+    )
+  }
+
+  async #cleanUp(record: RunRecord): Promise<void> {
     const calls = record.calls.filter(({ client }) => client !== 'clock')
     const has = (name: string): boolean => calls.some(({ method }) => method === name)
     // A flush is slow, and spares locks. It is needed only for the fill leases of an aborted client.
@@ -74,7 +98,6 @@ export class ModelCluster {
       ...KEYS.map((key) => ['DEL', key]),
     ]
     await this.#send([...new Set(calls.map(({ inDatabase }) => inDatabase === true))], commands)
-    return record
   }
 
   async #send(inDatabases: readonly boolean[], commands: readonly Argv[]): Promise<void> {
@@ -95,14 +118,17 @@ export class ModelCluster {
 }
 
 class ProgramRun {
-  readonly #cluster: ModelCluster
+  /** A round trip may change the cluster. */
+  cluster: ModelCluster
+  readonly #traveller: Traveller | undefined
+  readonly #tagScope: string
   readonly #clients = new Map<string, Client>()
   readonly #lines: Line[] = []
   readonly #calls: RecordedCall[] = []
   /** The virtual time of each position. */
   readonly #times: number[] = []
   readonly #open: { call: RecordedCall; resume: () => void }[] = []
-  readonly #end = Promise.withResolvers<void>()
+  #end = Promise.withResolvers<void>()
   /** The latest version by stored key, and the latest moment by scope. */
   readonly #versions = new Map<string, number>()
   readonly #moments = new Map<string, string>()
@@ -110,28 +136,20 @@ class ProgramRun {
   #mayPause = true
   #hung: RecordedCall | undefined
 
-  constructor(cluster: ModelCluster) {
-    this.#cluster = cluster
+  constructor(cluster: ModelCluster, traveller?: Traveller) {
+    this.cluster = cluster
+    this.#traveller = traveller
+    this.#tagScope = `program${cluster.programs}:`
   }
 
-  async run({ steps, hasNearCache }: Program): Promise<RunRecord> {
-    const { near } = this.#cluster
-    for (const name of ['a', 'b']) {
-      if (!steps.some((step) => typeof step === 'object' && step.client === name)) continue
-      const options =
-        hasNearCache && name === 'a' ? ({ nearCacheBytes: 1e6, consistency: 'lease' } as const) : {}
-      const { cache } = await near.program({
-        timeout: TIMEOUT_MS,
-        tagScope: `program${this.#cluster.programs}:`,
-        ...options,
-      })
-      cache.on('error', () => {})
-      this.#clients.set(name, cache as Client)
-    }
+  async run(program: Program): Promise<RunRecord> {
+    const { steps } = program
+    await this.#connect(program, ['a', 'b'])
     this.#tickBeganAt = this.#nowMs
     for (const step of steps) {
       if (step === 'tick') await this.#tick()
       else if (typeof step === 'string') await this.#resume(step === 'resume' ? 0 : -1)
+      else if (step.client === 'cli') await this.#travel(step, program)
       else if (step.isAwaited) await this.#await(this.#start(step))
       else this.#start(step)
     }
@@ -144,8 +162,44 @@ class ProgramRun {
     return { calls: this.#calls, lines: this.#lines, hung: this.#hung }
   }
 
+  async #connect({ steps, hasNearCache }: Program, names: readonly string[]): Promise<void> {
+    for (const name of names) {
+      if (!steps.some((step) => typeof step === 'object' && step.client === name)) continue
+      const options =
+        hasNearCache && name === 'a' ? ({ nearCacheBytes: 1e6, consistency: 'lease' } as const) : {}
+      const { cache } = await this.cluster.near.program({
+        timeout: TIMEOUT_MS,
+        tagScope: this.#tagScope,
+        ...options,
+      })
+      cache.on('error', () => {})
+      this.#clients.set(name, cache as Client)
+    }
+  }
+
+  /** Ends all calls and clients, takes the entries through a file, and connects new clients to the cluster that has them now. */
+  async #travel(drawn: Call, program: Program): Promise<void> {
+    const traveller = this.#traveller as Traveller
+    await this.#finish()
+    while (this.#nowMs + TRIP_MS > this.#tickBeganAt + CALLS_MS) await this.#tick()
+    const call = this.#record(drawn)
+    const result = await traveller.travel(call, this.#tagScope)
+    const target = traveller.targetOf(call.operand as Trip)
+    // A moment is valid only in its own cluster.
+    if (target !== this.cluster) this.#moments.clear()
+    this.cluster = target
+    this.#emit(call, 'resolved', result)
+    this.#clients.clear()
+    this.#end = Promise.withResolvers()
+    this.#mayPause = true
+    await this.#connect(program, ['c', 'd'])
+    expect(this.#nowMs, 'the trip has outlasted the time for calls').toBeLessThan(
+      this.#tickBeganAt + CALLS_MS,
+    )
+  }
+
   get #nowMs(): number {
-    return this.#cluster.near.world.time.nowMs
+    return this.cluster.near.world.time.nowMs
   }
 
   #position(): number {
@@ -194,7 +248,7 @@ class ProgramRun {
     }
     const result =
       call.client === 'redis'
-        ? callRedis(this.#cluster.connectionsTo(call.inDatabase === true), call)
+        ? callRedis(this.cluster.connectionsTo(call.inDatabase === true), call)
         : callClient(this.#clients.get(call.client) as Client, call, reporter)
     result.then(
       (value) => this.#emit(call, 'resolved', value),
@@ -236,7 +290,7 @@ class ProgramRun {
   /** Lets time pass, and ticks when the time for calls is over. */
   async #pass(ms: number, done: () => boolean = () => false): Promise<boolean> {
     const leftMs = this.#tickBeganAt + CALLS_MS - this.#nowMs
-    const isDone = await this.#cluster.near.world.time.run(Math.min(ms, leftMs), done)
+    const isDone = await this.cluster.near.world.time.run(Math.min(ms, leftMs), done)
     if (!isDone && leftMs <= ms) await this.#tick()
     return isDone
   }
@@ -244,12 +298,12 @@ class ProgramRun {
   async #tick(): Promise<void> {
     const call = this.#record({ client: 'clock', method: 'tick', keys: [], options: {}, isAwaited: true })
     this.#tickBeganAt += TICK_MS
-    await this.#cluster.near.pass(this.#tickBeganAt - this.#nowMs)
+    await this.cluster.near.pass(this.#tickBeganAt - this.#nowMs)
     this.#emit(call, 'resolved')
   }
 
   async #finish(): Promise<void> {
-    const { near } = this.#cluster
+    const { near } = this.cluster
     this.#mayPause = false
     for (const { call, resume } of this.#open.splice(0)) {
       this.#lines.push({ resumes: call })

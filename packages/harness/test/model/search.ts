@@ -6,6 +6,7 @@ import { type CallEvent, type RecordedCall, TICK_MS, type Version } from './prog
 import { redisModel } from './redis-model.ts'
 import { pass, type State } from './state.ts'
 import { Surroundings } from './surroundings.ts'
+import { tripModel } from './trip-model.ts'
 
 export interface Disagreement {
   readonly call: RecordedCall
@@ -152,7 +153,7 @@ function codeOf(call: RecordedCall, around: Surroundings): () => unknown {
   if (call.client === 'redis') return () => redisModel(call)
   if (call.client === 'clock') return () => step([], () => pass(TICK_MS))
   const model = new ClientModel(call, around)
-  return () => model.carryOut()
+  return () => (call.client === 'cli' ? tripModel(call, model) : model.carryOut())
 }
 
 /** A load may store its value after its caller has gone, a wait may get its lock for a moment, and a batch has an outcome for each key. */

@@ -23,7 +23,7 @@ export class NearWorld {
   readonly cluster: SimulatedCluster
   #programs = 0
 
-  private constructor({ seed = 1, nodes = 3, shards = 1, maxBytes = 0 }) {
+  private constructor({ seed = 1, nodes = 3, shards = 1, maxBytes = 0, allowAdmin = false }) {
     this.world = new World(seed, new Trace(), (host) => host.startsWith('n'))
     const settings = { ...smallSegments, balanceLeadersMs: 0 }
     this.cluster = new SimulatedCluster(this.world, {
@@ -32,6 +32,7 @@ export class NearWorld {
       shards,
       settings,
       maxBytes,
+      allowAdmin,
       removed: () => {},
     })
   }
@@ -42,6 +43,7 @@ export class NearWorld {
       nodes?: number
       shards?: number
       maxBytes?: number
+      allowAdmin?: boolean
     } = {},
   ): Promise<NearWorld> {
     const near = new NearWorld(options)

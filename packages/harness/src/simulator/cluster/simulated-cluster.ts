@@ -18,6 +18,8 @@ export interface ClusterOptions {
   /** The shortest time of a sync on each node that has a slow disk, in ms. */
   readonly syncMsByNode?: Readonly<Record<string, number>> | undefined
   readonly requiresTokens?: boolean
+  /** Whether clients without a token may change the cluster, as a restore does. */
+  readonly allowAdmin?: boolean
   readonly programSlots?: readonly number[]
   readonly removed: NonNullable<NodeOptions['removed']>
   /** Whether nodes may restart at different addresses. */

@@ -2,8 +2,6 @@
 import {
   createNode,
   type NodeMeasures,
-  type NodeOptions,
-  type NodeSettings,
   type NodeStatus,
   type QuorateNode,
   type SlotOwner,
@@ -32,7 +30,6 @@ import {
   type MemoryStateWorld,
   openStorage,
   type Storage,
-  type ValueFileSizes,
 } from '@quorate/storage'
 import { damageValueFile } from './damage-value-file.ts'
 import {
@@ -43,6 +40,7 @@ import {
   removalHalt,
   summarizeCauses,
 } from './halt-causes.ts'
+import type { MachineOptions } from './machine-options.ts'
 import { createProcessNetwork } from './process-network.ts'
 import { TurnWorkCheck } from '../../shared/check/turn-work.ts'
 import { SeededRandom } from '../../shared/seeded-random.ts'
@@ -74,23 +72,6 @@ const RECENT_CONTACT_MS = 200
 export interface DirectoryCopy {
   readonly disk: MemoryDisk
   readonly rows: ReturnType<MemoryStateWorld['rows']>
-}
-
-export interface MachineOptions {
-  /** Names of the nodes that form the cluster. */
-  readonly bootstrap: readonly string[]
-  /** Returns the current host of the named machine. */
-  readonly hostOf: (name: string) => string
-  readonly shards: number
-  readonly settings: Partial<NodeSettings>
-  readonly maxBytes: number
-  readonly memory?: number
-  readonly turnMs?: number
-  readonly valueFiles?: ValueFileSizes
-  /** The shortest time of a sync on a slow disk, in ms. Absent if the disk is quick. */
-  readonly syncMs?: number | undefined
-  readonly requiresTokens?: boolean
-  readonly removed: NonNullable<NodeOptions['removed']>
 }
 
 export function clientAddressOf(host: string): string {
@@ -319,6 +300,7 @@ export class SimulatedMachine {
       bootstrap: bootstrap.map((other) => ({ name: other, address: `${hostOf(other)}:${PEER_PORT}` })),
       shards,
       maxBytes: this.#options.maxBytes,
+      allowAdmin: this.#options.allowAdmin ?? false,
       ...(memory === undefined ? {} : { memory }),
       removed: this.#options.removed,
       observer: world.programObserver,

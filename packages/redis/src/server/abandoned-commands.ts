@@ -42,6 +42,8 @@ const afterLeaving = new ErrorReply(
   'ERR ABORTED: the client closed its connection while its commands waited for a leader; nothing was done',
 )
 
+/** The wait for the end of the old input is counted in turns, and so would pass the clients' timeouts on a node whose turns are long. */
+const CLOSE_WAIT_MS_MAX = 500
 /** A token's client that takes this long to connect has waited for the cluster, for example for the plan after a restart. */
 const CONNECT_MS_MAX = 500
 
@@ -78,6 +80,8 @@ export class AbandonedCommands implements Abandonment {
   #awaitsClose = false
   /** Never cleared. All commands of such a client are from before the stall. */
   #hasLeftInStall = false
+  /** An error may follow the end of the input, and says nothing about when the client left. */
+  #hasSeenClose = false
 
   constructor(deps: AbandonedCommandsDeps, owner: AbandonedCommandsOwner) {
     this.#deps = deps
@@ -91,12 +95,17 @@ export class AbandonedCommands implements Abandonment {
 
   readonly #left = (): void => {
     this.#deps.stalls.check()
-    this.#hasLeftInStall ||= this.#awaitsClose
+    this.#hasLeftInStall ||= this.#awaitsClose && !this.#hasSeenClose
+    this.#hasSeenClose = true
     this.#close.left()
   }
 
   get holdsReplies(): boolean {
     return this.#deps.replies.isHeld
+  }
+
+  get awaitsClose(): boolean {
+    return this.#awaitsClose
   }
 
   /** Call this before new input is added. */
@@ -118,13 +127,18 @@ export class AbandonedCommands implements Abandonment {
     if (this.#awaitsClose) return
     this.#awaitsClose = true
     const resume = pause()
+    let hasEnded = false
     // Node reports a close one poll after the last input.
-    void new InputMark(this.#deps, false, () =>
+    const end = (): void => {
+      if (hasEnded) return
+      hasEnded = true
       afterPoll(this.#deps.timers, () => {
         this.#awaitsClose = false
         resume()
-      }),
-    )
+      })
+    }
+    void new InputMark(this.#deps, false, end)
+    this.#deps.after(CLOSE_WAIT_MS_MAX, end)
   }
 
   connectEnded(cache: WaitingClient | null, waitedMs: number): void {

@@ -39,7 +39,11 @@ export interface BackpressureDeps {
 export interface BackpressureOwner extends MemoryHolder {
   /** False if the client must not make the node hold more input, for example before it has authenticated. */
   readonly mayReadOn: boolean
-  readonly abandoned: { readonly holdsReplies: boolean; hasWaitedForElection(): boolean }
+  readonly abandoned: {
+    readonly holdsReplies: boolean
+    readonly awaitsClose: boolean
+    hasWaitedForElection(): boolean
+  }
   /** The bytes of the replies that the kernel has not taken, with an estimate for the commands in flight. */
   readonly heldReplyBytes: number
   /** The bytes of the parsed commands of a client that has left, and otherwise 0. */
@@ -84,8 +88,8 @@ export class Backpressure {
   received(bytes: number): void {
     // A KiB takes about a microsecond.
     if (bytes < LONG_CHUNK_BYTES || this.#deps.turnBudget.tryOvertake(bytes / 1_024) || this.#isPaused) return
-    // After a stall, a paused socket would release the replies before the old input has ended.
-    if (this.#owner.abandoned.holdsReplies) return
+    // After a stall, a paused socket would end the wait before the old input has ended.
+    if (this.#owner.abandoned.holdsReplies || this.#owner.abandoned.awaitsClose) return
     this.#socket.pause()
     this.#deps.runtime.timers.endOfTurn(() => {
       if (!this.#isPaused) this.#socket.resume()
@@ -105,7 +109,8 @@ export class Backpressure {
     const { abandoned, mayReadOn } = this.#owner
     const needsEnd =
       abandoned.holdsReplies ||
-      (this.#reader.unreadBytes < ELECTION_BYTES_MAX && abandoned.hasWaitedForElection())
+      (this.#reader.unreadBytes < ELECTION_BYTES_MAX &&
+        (abandoned.awaitsClose || abandoned.hasWaitedForElection()))
     // Half of the memory stays free, because reading on must not evict a client that reads its replies.
     if (needsEnd && mayReadOn && !clientMemory.isHalfFull) {
       this.resume()

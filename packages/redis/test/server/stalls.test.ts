@@ -71,7 +71,7 @@ it.each([
   expect(await reply).toBe(':1\r\n')
 })
 
-it.each([1, 2_000])(
+it.each([1, 2_000, 20_000])(
   'after a short stall, the %i writes of a client that has closed its side fail, and its reads run',
   async (count) => {
     const { connect, stall, leader } = await openPort()

@@ -89,7 +89,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #hasKnownLeader = false
   /** The last term that a leader asked this replica to campaign for. */
   #transferTerm = 0
-  /** Handles a `timeoutNow` again that waits for a configuration to be applied. Null if none waits. */
+  /** Handles a `timeoutNow` again that waits for entries to be applied. Null if none waits. */
   #retryTakeover: (() => void) | null = null
 
   constructor(host: ReplicaHost, deps: ReplicaDeps<State>) {
@@ -217,7 +217,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       return
     if (message.message.type === 'timeoutNow') {
       if (!this.#mayTakeOver()) return
-      if (this.raft.configurationIndex > this.appliedConfigurationIndex && this.apply.backlog > 0)
+      const lacksConfiguration = this.raft.configurationIndex > this.appliedConfigurationIndex
+      if (this.isBehind || (lacksConfiguration && this.apply.backlog > 0))
         return this.#postponeTakeover(message)
       this.#transferTerm = message.message.term + 1
     }
@@ -233,10 +234,11 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     // A replica may not campaign before it has applied every configuration that it knows to be committed, so it first applies them.
     this.catchUp()
     this.apply.flush()
-    return this.condition !== 'stopped' && !this.isBehind && this.#host.eligibility.mayLead
+    const catchesUpSoon = !this.isBehind || this.apply.backlog <= 2 * fixed.applyEntriesPerTurn
+    return this.condition !== 'stopped' && catchesUpSoon && this.#host.eligibility.mayLead
   }
 
-  /** A leader asks only once, and Raft would ignore it now. Applying beyond the turn's budget instead would delay heartbeats (rule 20). */
+  /** A leader asks only once, so its request is kept. Applying beyond the turn's budget instead would delay heartbeats (rule 20). */
   #postponeTakeover(message: GroupMessage): void {
     const { lastIndex } = this.raft
     this.#retryTakeover = () => {

@@ -157,19 +157,26 @@ it('3.10: a replica applies its committed configurations before it processes tim
   ])
 })
 
-/** A follower has used up its budget for apply, and gets timeoutNow while one committed entry of this type is unapplied. */
-function busyTakeover(type: LogEntry['type']) {
-  const log: LogEntry[] = [{ index: 1, term: 3, type, stamp: 1, payload: encodeConfiguration(configuration) }]
+/** A follower has used up its budget for apply, and gets timeoutNow while committed entries of this type are unapplied. */
+function busyTakeover(type: LogEntry['type'], length = 1) {
+  const payload = encodeConfiguration(configuration)
+  const log = Array.from({ length }, (_, at): LogEntry => ({
+    index: at + 1,
+    term: 3,
+    type,
+    stamp: 1,
+    payload,
+  }))
   const state = {
     appliedIndex: 0,
     lastVersion: 0,
     scan: null,
     prefetch: () => [],
-    apply: () => ((state.appliedIndex = 1), []),
+    apply: () => ((state.appliedIndex += 1), []),
   }
   const { replica, steps, turn, endTurn } = start(() => nothing, { state, log })
   turn.applyBudget.charge(turn.applyBudget.totalUs)
-  replica.apply.advance(1)
+  replica.apply.advance(length)
   receive(replica, { type: 'timeoutNow', term: 3 })
   return {
     raft: replica.raft,
@@ -189,6 +196,16 @@ it('rule 20: a takeover waits until the budget lets the replica apply its config
   expect(inputs()).toEqual([])
   endTurns()
   expect(inputs()).toEqual(['applied', 'timeoutNow'])
+})
+
+it.each([
+  [128, true],
+  [129, false],
+])('a takeover behind %i entries happens after they are applied: %s', (length, happens) => {
+  const { inputs, endTurns } = busyTakeover('commands', length)
+  expect(inputs()).toEqual([])
+  endTurns()
+  expect(inputs().includes('timeoutNow')).toBe(happens)
 })
 
 it('a takeover that has waited is dropped if the leader has gone on appending', () => {

@@ -26,6 +26,8 @@ export class FullDatabases {
 
   refused(slot: number, wantedBytes: number): void {
     const { host } = this.#deps
+    // A write that is larger than the quota is refused by an empty database too.
+    if (wantedBytes > databaseQuotaOf(host.map)) return
     const known = this.#bySlot.get(slot)
     this.#bySlot.set(slot, {
       wantedBytes,

@@ -280,6 +280,7 @@ const fullEvents = ({ leader }: ProgramWorld) => [
 it('a database logs once that it refuses writes, and once that it has room again', async () => {
   const { world, write } = await start('noeviction')
   const full = { code: 'database_full', database: 0, bytesMax: QUOTA }
+  expect(await write(string('huge', false, 120_000))).toBe('databaseFull')
   await write(string('large', false, 95_000))
   expect(fullEvents(world)).toEqual([])
   for (const name of names('k', 4)) {

@@ -166,7 +166,7 @@ const sizesAndCounts: readonly Row[] = [
   [
     'messages that wait in a node',
     size('node/pubsub/broker', 'WAITING_BYTES_MAX'),
-    '`PUBLISH` fails with `OVERLOADED`; notifications are dropped from 32 MiB on',
+    '`PUBLISH` fails with `OVERLOADED`, except in a script or `MULTI`; notifications are dropped from 32 MiB on',
   ],
   [
     'messages that wait for a node that is out of reach',

@@ -174,9 +174,9 @@ async function executeAction(
 
 /** Adds a shard only to the number of shards that the viewer has seen, so that a repeated request, or a second tab, adds no further one. */
 async function addShard(cache: InspectedClient, call: CallOptions, seen: number): Promise<string | null> {
-  const view = await cache.admin.view({ ...call, timeout: PLAN_TIMEOUT_MS }).catch(() => null)
-  if (view === null)
-    return 'no shard was added, because the cluster did not answer; start its stopped nodes, and try again'
+  const view = await cache.admin.view({ ...call, timeout: PLAN_TIMEOUT_MS }).catch(messageOf)
+  if (typeof view === 'string')
+    return `no shard was added, because the cluster did not answer; start its stopped nodes, and try again (${view})`
   const { basis, slots } = view
   const shards = slots?.shards.length ?? new Set(cache.shardMap().slots).size
   if (shards !== seen) return `no shard was added, because the cluster now has ${pluralize(shards, 'shard')}`

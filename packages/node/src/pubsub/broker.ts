@@ -144,16 +144,12 @@ export class Broker implements BusTargets {
   /** Resolves with the number of receivers, once every peer with receivers has confirmed the message or become unreachable. */
   async publish(message: ChannelMessage): Promise<number> {
     this.counts.published += 1
-    const {
-      here: localReceivers,
-      confirmed,
-      ...sent
-    } = await this.run(this.#fanOut(message), bytesOf(message))
-    const peers = await confirmed
+    const sent = await this.run(this.#fanOut(message), bytesOf(message))
+    const peers = await sent.confirmed
     // A peer whose subscriptions were unknown reports them before it confirms the message, so match the topics again to count its
     // subscribers.
     const topics = sent.hasUnsyncedPeer ? await this.run(this.topics.matching(message)) : sent.topics
-    return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
+    return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), sent.here)
   }
 
   /** Publishes a keyspace notification without waiting for delivery, so that the shard is never slowed down. */
@@ -211,20 +207,26 @@ export class Broker implements BusTargets {
   run<Result>(job: InterruptibleWork<Result>, bytes = 0): Promise<Result> {
     if (this.#isClosed) return Promise.reject(stoppingError())
     this.bus.open()
-    const unfinished = this.#unfinished
     return new Promise((resolve, reject) => {
-      function* answer(): InterruptibleWork {
-        resolve(yield* job)
-        unfinished.delete(reject)
-      }
-      unfinished.add(reject)
-      if (this.#startupQueue === null) this.jobs.add(answer(), bytes)
+      const answering = this.#answer(job, resolve, reject)
+      this.#unfinished.add(reject)
+      if (this.#startupQueue === null) this.jobs.add(answering, bytes)
       else {
-        this.#startupQueue.push([answer(), bytes])
+        this.#startupQueue.push([answering, bytes])
         this.#startupBytes += bytes
       }
       this.#finishStartup()
     })
+  }
+
+  /** This is a method, because V8 makes a new prototype and shape for each evaluation of a nested generator function. */
+  *#answer<Result>(
+    job: InterruptibleWork<Result>,
+    resolve: (result: Result) => void,
+    reject: (error: Error) => void,
+  ): InterruptibleWork {
+    resolve(yield* job)
+    this.#unfinished.delete(reject)
   }
 
   *#fanOut(message: ChannelMessage): InterruptibleWork<FanOut> {

@@ -15,6 +15,7 @@ import {
   type ShardMap,
   topicKinds,
 } from '@quorate/protocol'
+import { keyName } from '@quorate/state-machine'
 import type { NodeContext } from '../base/context.ts'
 import type { HeartbeatReceiver } from '../replication/heartbeat/heartbeat-receiver.ts'
 import type { HeartbeatSender } from '../replication/heartbeat/heartbeat-sender.ts'
@@ -126,9 +127,10 @@ export class ClusterBus {
   forward(message: ChannelMessage, topics: readonly Topic[]): BusPeer[] {
     const isPromised = message.key === null
     const reachable: BusPeer[] = []
+    let name: string | undefined
     this.#hasPublished ||= isPromised
     for (const peer of this.peers) {
-      if (!peer.mayHaveSubscribers(topics)) this.#skip(peer, message)
+      if (!peer.mayHaveSubscribers(topics)) this.#skip(peer, message, (name ??= keyName(message.channel)))
       else if (peer.isReachable || (isPromised && peer.out !== null)) {
         this.enqueue(peer, { type: 'message', message })
         if (peer.isReachable) reachable.push(peer)
@@ -307,12 +309,12 @@ export class ClusterBus {
       peer.hasLostMessages ||= 'message' in one ? one.message.key === null : one.type === 'lost'
       if (!('message' in one)) continue
       this.#targets.counts.dropped += 1
-      this.#skip(peer, one.message)
+      this.#skip(peer, one.message, keyName(one.message.channel))
     }
   }
 
-  #skip({ skipped, dirId }: BusPeer, message: ChannelMessage): void {
-    if (message.key === null) skipped.add(message, this.#deps.quiet.heartbeats.lastSequence(dirId))
+  #skip({ skipped, dirId }: BusPeer, message: ChannelMessage, name: string): void {
+    if (message.key === null) skipped.add(message.kind, name, this.#deps.quiet.heartbeats.lastSequence(dirId))
   }
 
   readonly #flush = (): void => {

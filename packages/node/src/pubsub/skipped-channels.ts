@@ -1,7 +1,7 @@
 // The channels on which this node has lately published without forwarding to one peer, because it knew of no subscriber there
 // (docs/internals/pubsub.md, "Delivery or disconnection").
-import { type PubSubChannel, unpooled } from '@quorate/protocol'
-import { keyName } from '@quorate/state-machine'
+import type { PubSubChannel } from '@quorate/protocol'
+import { keyFromName } from '@quorate/state-machine'
 
 /** Two generations of this size are kept. Each holds thousands of ordinary names, and both fit one frame. */
 const GENERATION_BYTES = 262_144
@@ -9,9 +9,7 @@ const CHANNEL_OVERHEAD_BYTES = 32
 
 interface Generation {
   /** For each name, the newest heartbeat to the peer when the last message was skipped. */
-  readonly names: Readonly<
-    Record<PubSubChannel['kind'], Map<string, { name: Uint8Array; heartbeat: number }>>
-  >
+  readonly names: Readonly<Record<PubSubChannel['kind'], Map<string, number>>>
   bytes: number
   /** The highest heartbeat in `names`, or -1. */
   heartbeat: number
@@ -35,18 +33,18 @@ export class SkippedChannels {
     this.#forgotten = forgotten
   }
 
-  add({ kind, channel }: PubSubChannel, heartbeat: number): void {
+  /** `name` is the `keyName` of the channel, which the peers share. */
+  add(kind: PubSubChannel['kind'], name: string, heartbeat: number): void {
     if (this.#young.bytes >= GENERATION_BYTES) {
       this.#forgotten = Math.max(this.#forgotten, this.#old.heartbeat)
       this.#old = this.#young
       this.#young = newGeneration()
     }
-    const [young, id] = [this.#young, keyName(channel)]
-    const known = young.names[kind].get(id)
+    const young = this.#young
+    const names = young.names[kind]
+    const { size } = names
+    if (names.set(name, heartbeat).size > size) young.bytes += CHANNEL_OVERHEAD_BYTES + name.length
     young.heartbeat = heartbeat
-    if (known !== undefined) return void (known.heartbeat = heartbeat)
-    young.names[kind].set(id, { name: unpooled(channel), heartbeat })
-    young.bytes += CHANNEL_OVERHEAD_BYTES + channel.length
   }
 
   discardBefore(heartbeat: number): void {
@@ -60,8 +58,8 @@ export class SkippedChannels {
     const channels: PubSubChannel[] = []
     for (const { names } of [this.#old, this.#young])
       for (const kind of ['channel', 'sharded'] as const)
-        for (const one of names[kind].values())
-          if (one.heartbeat >= heartbeat) channels.push({ kind, channel: one.name })
+        for (const [name, skippedAt] of names[kind])
+          if (skippedAt >= heartbeat) channels.push({ kind, channel: keyFromName(name) })
     return channels
   }
 }

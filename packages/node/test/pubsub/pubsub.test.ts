@@ -220,8 +220,8 @@ test.each([
 
 test('a node names the channels that it has skipped since a heartbeat, or says that it has forgotten some', () => {
   const skipped = new SkippedChannels(-1)
-  for (const [at, channel] of names(40_000).entries()) skipped.add({ kind: 'channel', channel }, at)
-  skipped.add({ kind: 'sharded', channel: Buffer.from('*39999') }, 40_000)
+  for (const [at, channel] of names(40_000).entries()) skipped.add('channel', String(channel), at)
+  skipped.add('sharded', '*39999', 40_000)
   const since = (heartbeat: number): unknown =>
     skipped.since(heartbeat)?.map(({ kind, channel }) => `${kind} ${String(Buffer.from(channel))}`)
   expect(since(39_999)).toEqual(['channel *39999', 'sharded *39999'])

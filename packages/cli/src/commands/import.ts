@@ -189,7 +189,7 @@ async function write(
   cache: CliCache,
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
-  const { counts, last } = indexed
+  const { counts } = indexed
   const { replace = false, evict, ttl, tagScope } = options
   const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
   const [evictions, clockLeadOf, rateLimiter] = await Promise.all([
@@ -200,7 +200,7 @@ async function write(
   const startedAt = performance.now()
   const progress = reportProgress(context, () => progressOf(counts, performance.now() - startedAt))
   const target = { cache, call, rateLimiter, replace, evict, ttl, tagScope, clockLeadOf }
-  const [end] = await Promise.allSettled([importEntries(indexed, last, target)])
+  const [end] = await Promise.allSettled([importEntries(indexed, target)])
   progress.end()
   // A failed import may already have changed the cluster, so print the summary before the error.
   const code = await printSummary(context, options, indexed, await evictions())

@@ -6,7 +6,7 @@
 import type { CallOptions } from '@quorate/inspection'
 import { isCollectionKey, limits, pinnedDatabaseOf, QuorateError } from '@quorate/protocol'
 import { type BulkWriteDeps, FAILED_MAX, writeEntries } from '../backup/bulk-writer.ts'
-import { foreignTagsTest } from '../backup/foreign-tags.ts'
+import { originOfTags, SavedOrigins } from '../backup/foreign-tags.ts'
 import { chargeOf } from '../backup/rate-limiter.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
 import { isSession, type KeySelection } from '../backup/selection.ts'
@@ -35,7 +35,7 @@ export interface ImportCounts {
   locks: number
   /** Entries of a session store, which would sign users in again. `--prefix` includes them. */
   sessions: number
-  /** Entries with tags of another cluster, or of a scope that is neither `--tag-scope` nor a prefix of the key. */
+  /** Tagged entries of another cluster, or of a file whose scopes are neither `--tag-scope` nor prefixes of their keys. Always 0 with `--check`. */
   tagged: number
   /** Lines that `--prefix` and `--except` exclude, and the state of tags. */
   leftOut: number
@@ -73,6 +73,7 @@ type EntryLine = Extract<Line, { type: 'entry' }>
 
 export interface ImportIndex {
   readonly last: LastLineIndex
+  readonly origins: SavedOrigins
   /** An estimate of the bytes that the rate limiter will charge. It counts a repeated key by its first line. */
   readonly chargedBytes: number
 }
@@ -87,6 +88,7 @@ export async function indexFile(
 ): Promise<ImportIndex> {
   const last = new LastLineIndex(file.bytes)
   const expiredUntil = ttl === undefined ? Date.now() : -Infinity
+  const origins = new SavedOrigins()
   let chargedBytes = 0
   for await (const lines of file.lines()) {
     counts.lines += lines.length
@@ -99,18 +101,19 @@ export async function indexFile(
       const isFirst = last.add(key, line.line)
       if (line.type !== 'entry') continue
       generations.add(line)
+      origins.add(line)
       if (isFirst && (line.expiresAt ?? Infinity) > expiredUntil)
         chargedBytes += chargeOf(sizeOf(key, line.stored))
     }
   }
-  return { last, chargedBytes }
+  return { last, origins, chargedBytes }
 }
 
 /** Reads the file again, yields the entries to write, and tallies all other lines in `counts`. */
 export async function* selectedEntries(
   deps: ImportDeps,
   last: LastLineIndex,
-  hasForeignTags?: (entry: EntryLine) => boolean,
+  isForeign = false,
 ): AsyncGenerator<EntryLine> {
   const { file, select, includesSessions, counts, refusals } = deps
   for await (const lines of file.lines()) {
@@ -127,7 +130,7 @@ export async function* selectedEntries(
         isSession(line.key, line.stored, (line.expiresAt ?? line.ttl) !== undefined)
       )
         counts.sessions += 1
-      else if (hasForeignTags?.(line) === true) counts.tagged += 1
+      else if (isForeign && originOfTags(line) !== undefined) counts.tagged += 1
       else if (isCollection(line.stored) || isCollectionKey(line.key)) {
         counts.refused += 1
         refusals.add(
@@ -152,7 +155,8 @@ export interface ImportTarget extends Pick<BulkWriteDeps<EntryLine>, 'call' | 'r
 }
 
 /** The second pass: writes the selected entries. On failure, the entries already written are kept. */
-export function importEntries(deps: ImportDeps, last: LastLineIndex, target: ImportTarget): Promise<void> {
+export function importEntries(deps: ImportDeps & ImportIndex, target: ImportTarget): Promise<void> {
+  const { last, origins } = deps
   const { cache, evict, ttl, clockLeadOf } = target
   const clocks = new ShardClocks(cache)
   const ttlOf = async (entry: EntryLine, call: CallOptions): Promise<number | undefined> => {
@@ -176,7 +180,7 @@ export function importEntries(deps: ImportDeps, last: LastLineIndex, target: Imp
       }),
       onFailure: failureRecorder(deps),
     },
-    selectedEntries(deps, last, foreignTagsTest(cache.shardMap().clusterId, target.tagScope)),
+    selectedEntries(deps, last, origins.areForeign(cache.shardMap().clusterId, target.tagScope)),
   )
 }
 

@@ -75,8 +75,8 @@ export function refuseLease(members: Members): void {
     throw new AmbiguousEntryError(
       'the key has a lease of etcd, but the file does not say when the lease ends',
       `--ttl applies to every line, so import the keys in two parts: ` +
-        `jq -c 'select(${HAS_LEASE} | not)' FILE | quorate import - && ` +
-        `jq -c 'select(${HAS_LEASE})' FILE | quorate import - --ttl DURATION`,
+        `jq -c 'select(${HAS_LEASE})' FILE | quorate import - --ttl DURATION; ` +
+        `jq -c 'select(${HAS_LEASE} | not)' FILE | quorate import -`,
     )
 }
 

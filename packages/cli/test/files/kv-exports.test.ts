@@ -66,7 +66,7 @@ test.each([
   [`jq -c '.[]' FILE`, asArray(consulApi)],
   [`jq -c '.kvs[]'`, `{"header":{"cluster_id":1,"revision":6},"kvs":${asArray(etcd)},"count":3}\n`],
   ['line 4: the key has a lease of etcd', etcd + leased],
-  [`!= 0 | not)' FILE | quorate import - && jq -c 'select((.lease`, etcd + leased],
+  [`!= 0)' FILE | quorate import - --ttl DURATION; jq -c 'select((.lease`, etcd + leased],
   ['line 3: the line is a record of etcd, but "hello" is not base64', etcd.replace('aGVsbG8=', 'hello')],
   ['line 3: the line is a record of Consul, but "hello"', consulApi.replace('aGVsbG8=', 'hello')],
   ['line 1: the encoding "gzip+base64" is not known', withMember('"encoding":"gzip+base64"')],

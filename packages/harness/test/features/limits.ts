@@ -66,7 +66,7 @@ export const limits: readonly Limit[] = [
     rows: /^tagged entry|^Next/,
     outcome: 'lost',
     page: 'operations/backup.md',
-    sentence: 'Another cluster leaves tagged entries out, and counts them.',
+    sentence: 'For another cluster, tagged entries are left out and counted.',
   },
   {
     columns: ['import', 'import --prefix'],

@@ -23,11 +23,12 @@ export function tripModel({ method, operand }: Call, reader: ClientModel): unkno
     const isFound = entry.tagging?.scope === undefined ? !missed.has(key) : now() < entry.deadline
     return isFound ? { ...entry, windowMs: 0 } : undefined
   }
-  /** An import recognizes its own cluster only in the scope that it was given, because `scope:` is no prefix of a key. */
-  const isForeign = ({ tagging }: Entry): boolean =>
-    tagging !== undefined && (isToOtherCluster || (isExport && tagging.scope !== undefined))
 
   return step([], () => {
+    // An import recognizes its own cluster only by an entry of the scope that it was given, because `scope:` is no prefix of a key.
+    const taggings = STORED_KEYS.flatMap((key) => savedOf(key)?.tagging ?? [])
+    const isRecognized = !isToOtherCluster && (!isExport || taggings.some(({ scope }) => scope === undefined))
+    const isForeign = ({ tagging }: Entry): boolean => tagging !== undefined && !isRecognized
     const counts = { written: keyvIn ? KEYV_ENTRIES : 0, tagged: 0 }
     for (const key of STORED_KEYS) {
       const entry = savedOf(key)

@@ -130,8 +130,9 @@ export class ClusterBus {
     let name: string | undefined
     this.#hasPublished ||= isPromised
     for (const peer of this.peers) {
-      if (!peer.mayHaveSubscribers(topics)) this.#skip(peer, message, (name ??= keyName(message.channel)))
-      else if (peer.isReachable || (isPromised && peer.out !== null)) {
+      if (!peer.mayHaveSubscribers(topics)) {
+        if (isPromised) this.#skip(peer, message, (name ??= keyName(message.channel)))
+      } else if (peer.isReachable || (isPromised && peer.out !== null)) {
         this.enqueue(peer, { type: 'message', message })
         if (peer.isReachable) reachable.push(peer)
       } else this.#drop(peer, [{ type: 'message', message }])
@@ -309,12 +310,12 @@ export class ClusterBus {
       peer.hasLostMessages ||= 'message' in one ? one.message.key === null : one.type === 'lost'
       if (!('message' in one)) continue
       this.#targets.counts.dropped += 1
-      this.#skip(peer, one.message, keyName(one.message.channel))
+      if (one.message.key === null) this.#skip(peer, one.message, keyName(one.message.channel))
     }
   }
 
-  #skip({ skipped, dirId }: BusPeer, message: ChannelMessage, name: string): void {
-    if (message.key === null) skipped.add(message.kind, name, this.#deps.quiet.heartbeats.lastSequence(dirId))
+  #skip({ skipped, dirId }: BusPeer, { kind }: ChannelMessage, name: string): void {
+    skipped.add(kind, name, this.#deps.quiet.heartbeats.lastSequence(dirId))
   }
 
   readonly #flush = (): void => {

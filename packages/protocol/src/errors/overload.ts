@@ -66,7 +66,7 @@ export const overloadReasons = {
     cause:
       "entries with `evict: false` would exceed a tenth of their shard's share of the size limit, or a Redis database is full",
     advice:
-      'delete some of them, spread them over more hash tags, or raise maxBytes; a database that is a cache may evict instead (`quorate redis --eviction-policy N=allkeys-lru`); `quorate doctor` shows the sizes',
+      'delete some of them, spread them over more hash tags, or raise maxBytes; a database that is a cache may evict instead (`quorate redis --eviction-policy NUMBER=allkeys-lru`); `quorate doctor` shows the sizes',
   },
   not_ready: {
     cause: 'the shard is changing its leader, moving slots, or waiting for the cluster to raise its level',

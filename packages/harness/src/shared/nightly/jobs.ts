@@ -45,7 +45,8 @@ export const benchmarkJobs: readonly Job[] = Object.entries(benchmarkFlags).map(
 const repetitions = (seed: number): Job[] => [
   tests('hostile-wire', 'node:unit', 'server/hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
   tests('fill-leases', 'harness:unit', 'end-to-end/fill-leases', { FILL_CLIENTS: 1_000 }),
-  tests('model', 'harness:unit', 'test/model/', { MODEL_PROGRAMS: 20_000, PROPERTY_SEED: seed }),
+  tests('model', 'harness:unit', 'model/model', { MODEL_PROGRAMS: 20_000, PROPERTY_SEED: seed }),
+  tests('round-trips', 'harness:unit', 'model/round-trips', { MODEL_PROGRAMS: 20_000, PROPERTY_SEED: seed }),
   tests('pubsub', 'harness:unit', 'end-to-end/pubsub-delivery', { PUBSUB_SEEDS: 300, PROPERTY_SEED: seed }),
   tests('released-loads', 'harness:unit', 'compatibility/released-loads', {
     RELEASED_STEPS: 300,

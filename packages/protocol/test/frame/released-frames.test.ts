@@ -44,8 +44,13 @@ interface Direction {
   readonly kinds: number
 }
 
-/** The last release has neither the answer `undecided`, nor the header in the answer to a `del`. */
-const isNew = (frame: { replies?: { answers?: { result?: object }[] }[] } | null): boolean =>
+const newBusMessages = new Set(['late', 'lost', 'inquiry', 'skipped'])
+
+/** The last release lacks those bus messages, the answer `undecided`, and the header in the answer to a `del`. */
+const isNew = (
+  frame: { replies?: { answers?: { result?: object }[] }[]; busMessages?: { type: string }[] } | null,
+): boolean =>
+  frame?.busMessages?.some(({ type }) => newBusMessages.has(type)) === true ||
   frame?.replies?.some(({ answers = [] }) =>
     answers.some(({ result = {} }) => 'header' in result || isDeepStrictEqual(result, { type: 'undecided' })),
   ) === true
@@ -68,7 +73,7 @@ const directions: readonly Direction[] = [
   {
     name: 'peer frames',
     // Some slot requests would otherwise be too rare to appear under every seed.
-    frames: fc.oneof(peerFrame, slotFrame),
+    frames: fc.oneof(peerFrame, slotFrame).filter((frame) => !isNew(frame)),
     encode: (codecs, frame) => codecs.encodePeerFrame(frame),
     decode: 'decodePeerFrame',
     kinds: 37,

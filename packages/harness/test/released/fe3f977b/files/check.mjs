@@ -27,31 +27,31 @@ async function checkCells() {
   assert.deepEqual(pinned, [['kept:pinned', false]])
 }
 
-/** In another cluster a tagged entry is a miss, although it is stored. */
-async function checkTagged() {
+/** A tagged entry of another cluster would be a miss, so it is left out and counted. */
+async function checkTagged(count) {
+  assert.ok(count > 0)
   assert.equal(await cache.get('kept:soft'), undefined)
-  const folder = mkdtempSync(path.join(tmpdir(), 'quorate-released-'))
-  await answerOf(['export', path.join(folder, 'soft.jsonl'), '--prefix', 'kept:soft'])
-  const [stored] = readFileSync(path.join(folder, 'soft.jsonl'), 'utf8').split('\n', 1).map(JSON.parse)
-  rmSync(folder, { recursive: true })
-  assert.equal(stored.value.base64, lineOf('kept:soft').value.base64)
+  assert.equal((await cache.set('kept:soft', 1, { ifAbsent: true })).applied, true)
 }
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-released-'))
 const packed = path.join(directory, 'quorate.bak.gz')
 writeFileSync(packed, gzipSync(readFileSync(file('quorate.bak'))))
-expectShape(await answerOf(['restore', packed, '--rate', '0']), {
+const restored = await answerOf(['restore', packed, '--rate', '0'])
+expectShape(restored, {
   cleared: 0,
   unrestorable: { incomplete: 0, occupied: 0, tooLarge: 0 },
 })
 rmSync(directory, { recursive: true })
-for (const check of [checkValues, checkCells, checkTagged, checkCollections, checkQueue])
+for (const check of [checkValues, checkCells, checkCollections, checkQueue])
   await check('kept', { cache, redis, plain })
+await checkTagged(restored.leftOut.tagged)
 if (!hasExpired) await checkDeadlines('kept', { cache, redis })
 
 await cache.delMany(lines.map(({ key }) => key))
-await answerOf(['import', file('entries.jsonl')])
-for (const check of [checkValues, checkCells, checkTagged]) await check('kept', { cache })
+const imported = await answerOf(['import', file('entries.jsonl')])
+for (const check of [checkValues, checkCells]) await check('kept', { cache })
+await checkTagged(imported.tagged)
 if (!hasExpired)
   assert.deepEqual(await cache.get('kept:limit'), { quorateLimit: [[lineOf('kept:limit').expiresAt, 3]] })
 

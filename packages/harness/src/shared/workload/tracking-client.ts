@@ -218,7 +218,9 @@ export class TrackingClient implements TrackedConnection {
     const { random, clock, observe, nextValue } = this.#deps
     const value = nextValue()
     const key = freshKey(random.pick(HOT_TAGS), this.#mode.prefix ?? '', value, this.#database)
-    const isScript = random.chance(0.5)
+    // A run must show both kinds, and faults may leave it only a few tries.
+    const { scripts, commands } = this.spared
+    const isScript = scripts === commands ? random.chance(0.5) : scripts < commands
     const writeOf = (text: string): Argv =>
       isScript ? scriptOf(['SET', key.name, text], 'EVAL') : ['SET', key.name, text]
     const callMs = clock.nowMs()

@@ -123,6 +123,37 @@ it('a short stall drops no write of a client that had closed its side before', a
   expect([...new Set(await lines(1_000))]).toEqual([':0'])
 })
 
+it('an error after a short stall drops no write of a client that had closed its side before', async () => {
+  const { connect, stall, hold, server, leader } = await openPort()
+  const { socket, atPort } = await connect()
+  const release = hold()
+  socket.resume().end(`${WRITE}\r\n`.repeat(1_000))
+  await until(() => atPort.readableEnded).toBe(true)
+  stall(2_000)
+  atPort.destroy(new Error('write EPIPE'))
+  await until(() => atPort.closed).toBe(true)
+  release()
+  await until(() => server.clients()).toHaveLength(0)
+  await expect.poll(() => leader.writes, { timeout: 10_000 }).toHaveLength(1_000)
+})
+
+it('on a node with long turns, a large write waits only a few of them after a short stall', async () => {
+  const { connect, stall } = await openPort()
+  const { socket } = await connect()
+  const lines = linesOf(socket)
+  let turns = 0
+  let turn = setImmediate(function again() {
+    turns += 1
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100)
+    turn = setImmediate(again)
+  })
+  onTestFinished(() => clearImmediate(turn))
+  socket.write(writeOf(40_000))
+  stall(2_000)
+  expect(await lines(1)).toEqual([':0'])
+  expect(turns).toBeLessThan(20)
+}, 30_000)
+
 it('a pipeline of 20 MB on an open connection loses no write in a short stall', async () => {
   const { connect, stall } = await openPort()
   const { socket } = await connect()

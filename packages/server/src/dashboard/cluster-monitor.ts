@@ -10,6 +10,7 @@ import { mergeHistories } from './history.ts'
 import { type NamedHistory, updateHistories } from './node-histories.ts'
 import { type SharedOverview, buildOverview } from './overview.ts'
 import { locationsOf } from './placement.ts'
+import { StartingShards } from './starting-shards.ts'
 
 /** A node that does not respond within this time is shown as unreachable. */
 const POLL_TIMEOUT_MS = 2000
@@ -37,6 +38,7 @@ export class ClusterMonitor {
   #pendingPoll: Promise<SharedOverview> | null = null
   #last: Poll | null = null
   #planSeenAt = -Infinity
+  readonly #starting = new StartingShards()
   /** The last known node locations. They are kept while the plan is unreadable, so that an election does not rearrange the diagram. */
   #locations: ReturnType<typeof locationsOf> = new Map()
   #idleTimer: NodeJS.Timeout | undefined
@@ -113,7 +115,8 @@ export class ClusterMonitor {
     if (typeof info.view !== 'string') this.#planSeenAt = atMs
     const reportsMissingPlan = atMs - this.#planSeenAt > PLAN_GRACE_MS
     if (typeof info.view !== 'string' || this.#planSeenAt === -Infinity) this.#locations = locationsOf(info)
-    const built = buildOverview(info, mergeHistories(histories, this.#endedRuns), reportsMissingPlan)
+    const history = mergeHistories(histories, this.#endedRuns)
+    const built = buildOverview(info, history, reportsMissingPlan, this.#starting.at(info, atMs))
     const overview = {
       ...built,
       nodes: built.nodes.map((node) => ({ ...node, ...this.#locations.get(node.name) })),

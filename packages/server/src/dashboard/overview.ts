@@ -7,6 +7,7 @@ import { unknownFigures } from './activity.ts'
 import { type MergedHistory, mergeHistories } from './history.ts'
 import { replicaMovesOf, slotMovesOf } from './moves.ts'
 import { placementOf } from './placement.ts'
+import { withoutShards } from './starting-shards.ts'
 
 const POLL_INTERVAL_MS = 1000
 /** Each poll queries every node, so the interval grows with the size of the cluster. */
@@ -15,11 +16,12 @@ const POLL_INTERVAL_MS_PER_NODE = 10
 /** The fields of the overview that are the same for all viewers. */
 export type SharedOverview = Omit<ClusterOverview, 'showsKeys' | 'servedBy' | 'demo'>
 
-/** `reportsMissingPlan` controls whether an unreadable cluster plan is listed as a finding. */
+/** `reportsMissingPlan` controls whether an unreadable cluster plan is listed as a finding. `starting` shards get none. */
 export function buildOverview(
   info: ClusterInfo,
   { history, activity, figuresOf }: MergedHistory,
   reportsMissingPlan: boolean,
+  starting: ReadonlySet<number> = new Set(),
 ): SharedOverview {
   const [first] = info.nodes
   if (first?.state === 'unreachable' && info.nodes.every(({ state }) => state === 'unreachable'))
@@ -31,7 +33,6 @@ export function buildOverview(
   // only mislead.
   const missesPlan =
     reportsMissingPlan && info.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
-  const starting = startingShards(info)
   const findings = runChecks(withoutShards(info, starting)).filter(
     ({ check }) => missesPlan || check !== 'plan is seen',
   )
@@ -61,32 +62,6 @@ export function buildOverview(
         ...(shortOfSpace.has(node.id) && { isDiskShort: true }),
       }
     }),
-  }
-}
-
-/** Returns the shards that have no slots and no leader, as a new shard has for a moment. No key depends on them. */
-function startingShards({ map, nodes, shards }: ClusterInfo): Set<number> {
-  const owners = new Set(map.slots)
-  // While the cluster forms, the keys of the unassigned slots wait for these shards.
-  if (owners.has(0)) return new Set()
-  const failed = nodes.flatMap((node) =>
-    node.shards.filter(({ state }) => state === 'stopped' || state === 'condemned').map(({ group }) => group),
-  )
-  const groups = shards
-    .filter(({ leader, slots }) => leader === null && slots === 0)
-    .map(({ group }) => group)
-  return new Set(groups).difference(new Set([META_GROUP, ...owners, ...failed]))
-}
-
-function withoutShards(info: ClusterInfo, groups: ReadonlySet<number>): ClusterInfo {
-  const isKept = ({ group }: { readonly group: number }): boolean => !groups.has(group)
-  return {
-    ...info,
-    map: { ...info.map, groups: info.map.groups.filter(isKept) },
-    nodes: info.nodes.map((node) =>
-      node.state === 'unreachable' ? node : { ...node, shards: node.shards.filter(isKept) },
-    ),
-    shards: info.shards.filter(isKept),
   }
 }
 

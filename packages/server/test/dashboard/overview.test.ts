@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { describeEvent } from '../../../dashboard/src/describe-event.ts'
 import { mergeHistories } from '../../src/dashboard/history.ts'
 import { buildOverview } from '../../src/dashboard/overview.ts'
+import { StartingShards } from '../../src/dashboard/starting-shards.ts'
 import { eventCodes } from '../../src/log/event-codes.ts'
 import { type Change, infoWith, names, withNode } from '../../../inspection/test/support/cluster-info.ts'
 import { shardMap, shardStatus } from '../../../inspection/test/support/reports.ts'
@@ -16,17 +17,20 @@ test('a replica that waits for its snapshot is a learner, although only its lead
   expect(shard?.copies.map(({ role }) => role)).toEqual(['leader', 'follower', 'learner'])
 })
 
-test('a shard without a leader is an outage only if it has slots, or a replica that has failed', () => {
+test('a shard without a leader is an outage only if it has slots or a replica that has failed, or stays so', () => {
   const hosts = [names, names, names]
   const grown = shardMap([...hosts, names], names)
   const empty = { ...grown, slots: shardMap(hosts, names).slots }
-  const judge = (map: typeof grown, state: 'live' | 'stopped') => {
+  const judge = (map: typeof grown, state: 'live' | 'stopped', afterMs = 1_000) => {
     const replica = shardStatus(4, 'follower', { state, slots: 0, voters: names })
     const nodes = withNode(0, { shards: [...(infoWith().nodes[0]?.shards ?? []), replica] })
-    const { findings, servedShards } = buildOverview(infoWith({ map, nodes }), noHistory, false)
+    const [info, starting] = [infoWith({ map, nodes }), new StartingShards()]
+    starting.at(info, 0)
+    const { findings, servedShards } = buildOverview(info, noHistory, false, starting.at(info, afterMs))
     return [servedShards, findings.some(({ what }) => what === 'shard 4 has no leader')]
   }
   expect(judge(empty, 'live')).toEqual([4, false])
+  expect(judge(empty, 'live', 10_000)).toEqual([3, true])
   expect(judge(empty, 'stopped')).toEqual([3, true])
   expect(judge(grown, 'live')).toEqual([3, true])
 })

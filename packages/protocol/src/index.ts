@@ -96,7 +96,14 @@ export * from './scan/read-ahead.ts'
 export type * from './scan/scan.ts'
 export { nextSlotIn } from './keys/slot-bitmap.ts'
 export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './scan/key-scan.ts'
-export { isDataKind, isFlushedWith, keyKindOf, mayBeLockOrPlaceholder, redisTypeOf } from './scan/key-kind.ts'
+export {
+  isDataKind,
+  isFlushedWith,
+  keyKindOf,
+  mayBeLockOrPlaceholder,
+  mayEvictBy,
+  redisTypeOf,
+} from './scan/key-kind.ts'
 export {
   ALL_STORES,
   type AllStoresOption,

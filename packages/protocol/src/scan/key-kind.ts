@@ -2,6 +2,7 @@
 import { utf8 } from '../bytes/text.ts'
 import { hasLockForm } from '../values/lock-value.ts'
 import { type CollectionType, decodeCollectionHeader } from '../values/collection.ts'
+import type { EvictionPolicy } from '../operator/redis-settings.ts'
 import type { KeyKind } from './key-scan.ts'
 import { isLargeValueHead } from '../values/large-value.ts'
 import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from '../values/placeholder.ts'
@@ -22,6 +23,14 @@ export function keyKindOf(key: Uint8Array, value: Value): KeyKind {
   if (isPlaceholder(bytes)) return 'placeholder'
   return isLockRecord(key, bytes) ? 'lock' : redisTypeOf(bytes)
 }
+
+/** Returns true if a database with this policy may evict the entry, unless its key has a lock prefix. */
+export const mayEvictBy = (
+  policy: EvictionPolicy,
+  { key, value, expiresAt }: { readonly key: Uint8Array; readonly value: Value; readonly expiresAt: number },
+): boolean =>
+  (policy === 'allkeys-lru' || (policy === 'volatile-lru' && expiresAt !== 0)) &&
+  isDataKind(keyKindOf(key, value))
 
 /** Returns true if a flush of the database with this prefix removes the entry. A native lock stays. */
 export const isFlushedWith = (prefix: Uint8Array, key: Uint8Array, value: Value): boolean =>

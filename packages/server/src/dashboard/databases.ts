@@ -2,9 +2,8 @@
 import {
   evictionPolicyOf,
   FILL_LEASE_PREFIX,
-  isDataKind,
   isTagStateKey,
-  keyKindOf,
+  mayEvictBy,
   pinnedDatabaseOf,
   type RedisSettings,
   type ScannedEntry,
@@ -23,11 +22,11 @@ export const isInternalKey = (key: Uint8Array): boolean =>
   startsWith(key, FILL_LEASE_PREFIX) || isTagStateKey(key)
 
 /** All keys of the plain port are pinned, and their database's policy decides (docs/internals/eviction.md). */
-export function isEvictable({ key, value, expiresAt, pinned }: ScannedEntry, redis: RedisSettings): boolean {
+export function isEvictable(entry: ScannedEntry, redis: RedisSettings): boolean {
+  const { key, pinned } = entry
   if (pinned !== true) return true
   const database = pinnedDatabaseOf(key)
   const policy = database === undefined ? 'noeviction' : evictionPolicyOf({ redis }, database.number)
-  if (policy === 'noeviction' || (policy === 'volatile-lru' && expiresAt === 0)) return false
   const isLock = redis.lockPrefixes?.some((prefix) => startsWith(withoutDatabase(key), Buffer.from(prefix)))
-  return isDataKind(keyKindOf(key, value)) && isLock !== true
+  return mayEvictBy(policy, entry) && isLock !== true
 }

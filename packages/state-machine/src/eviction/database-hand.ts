@@ -10,8 +10,7 @@
  */
 import {
   type EvictionPolicy,
-  isDataKind,
-  keyKindOf,
+  mayEvictBy,
   pageBytesAt,
   type PinnedDatabase,
   type ProgramEntry,
@@ -192,9 +191,8 @@ export class DatabaseHand {
   }
 
   /** An entry that is not pinned does not count against the database. Pages and owner records lie outside its prefix. */
-  #mayEvict({ key, value, expiresAt, pinned }: StagedEntry): boolean {
-    if (!pinned || (this.#rules.policy === 'volatile-lru' && expiresAt === 0)) return false
-    return isDataKind(keyKindOf(key, value)) && !this.#isLock(key)
+  #mayEvict(entry: StagedEntry): boolean {
+    return entry.pinned && mayEvictBy(this.#rules.policy, entry) && !this.#isLock(entry.key)
   }
 
   #spares(batch: VictimBatch): boolean {

@@ -216,8 +216,7 @@ export const TAG_LENGTH_MAX = 4_096
 export const ENTRY_TAGS_MAX = 1_000
 /** With this many tags of one family, a hit reads the family's key first. For fewer, the reads saved are not worth a further round trip. */
 export const FAMILY_TAGS_MIN = 32
-/** The longest scope, and the longest tag that is not hashed. Together they fit in a key. */
-export const TAG_SCOPE_BYTES_MAX = 512
+/** The longest tag that is not hashed. It fits in a key together with the longest scope. */
 export const TAG_PLAIN_BYTES_MAX = 256
 /** Each tag takes up to three of a transaction's 1,000 changes. */
 export const TAGS_PER_TRANSACTION = 300

@@ -1,7 +1,6 @@
 // Checks the tags of a stored entry for the key browser, which knows no tag scope and must change nothing.
-import type { TagChecker, TagHeader } from '@quorate/protocol'
+import { findTagScope, type TagChecker, type TagHeader } from '@quorate/protocol'
 import type { QuorateCacheOptions } from './cache-options.ts'
-import { TAG_SCOPE_BYTES_MAX } from './limits.ts'
 import { stateReads } from './tags/tag-state-store.ts'
 import { TagScope } from './tags/tag-scope.ts'
 
@@ -27,16 +26,12 @@ export class TagInspector {
     return scope?.check(header, header.tags, options) ?? null
   }
 
-  /** An entry has only a hash of its scope. A scope is usually empty or a prefix of its keys, so this tries each prefix. */
   #findScope(key: Uint8Array, origin: string): TagScope | null {
-    const text = Buffer.from(key.subarray(0, TAG_SCOPE_BYTES_MAX))
-    for (let length = 0; length <= text.length; length += 1) {
-      const scope = new TagScope(text.toString('utf8', 0, length), this.#deps)
-      if (!scope.owns(origin)) continue
-      if (this.#scopes.size >= SCOPES_MAX) this.#scopes.clear()
-      this.#scopes.set(origin, scope)
-      return scope
-    }
-    return null
+    const name = findTagScope(origin, this.#deps.topology.clusterId ?? '', key)
+    if (name === undefined) return null
+    const scope = new TagScope(name, this.#deps)
+    if (this.#scopes.size >= SCOPES_MAX) this.#scopes.clear()
+    this.#scopes.set(origin, scope)
+    return scope
   }
 }

@@ -2,7 +2,7 @@
 // tokens and size limits are in packages/redis/test/keyspace/native-databases.test.ts.
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { inspect } from 'node:util'
-import { resultsByKey } from '@quorate/protocol'
+import { decodeTaggedValue, type PageScanner, resultsByKey, slotOf, type TagChecker } from '@quorate/protocol'
 import type { CallTrace, CommandTrace, OperationEvent, QuorateError } from '@quorate/client'
 import { expect, onTestFinished, test } from 'vitest'
 import { createTestCache, type TestCacheOptions } from '../src/index.ts'
@@ -182,4 +182,21 @@ test('a scan of the whole cache needs few pages to pass large databases, and kee
   expect(await keysOf(cache.scan('', { limit: 1, observer }))).toEqual(['{17}a'])
   expect(pages).toBeGreaterThan(0)
   expect(pages).toBeLessThan(12)
+})
+
+test("the key browser finds the tag scope of a database's entry by its name", async () => {
+  const { cache, database } = await open()
+  const shop = database.keyspace('shop:', { tagScope: 'shop:' })
+  await shop.set('page', 1, { tags: ['a'] })
+  const raw = cache as unknown as PageScanner & TagChecker
+  const prefix = Buffer.from('\0db17\0{17}shop:page')
+  const slot = slotOf(prefix)
+  const { entries } = await raw.scanPage(
+    { prefix, slots: [slot, slot], after: new Uint8Array(0), limit: 1 },
+    {},
+  )
+  const freshness = () => raw.freshnessOf(prefix, decodeTaggedValue(entries[0].value.bytes), 5_000)
+  expect(await freshness()).toBe('fresh')
+  await shop.invalidate('a')
+  expect(await freshness()).toBe('dead')
 })

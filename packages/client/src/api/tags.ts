@@ -1,5 +1,6 @@
 // The public types of tags, and the validation of their arguments (docs/guide/tags.md).
-import { ENTRY_TAGS_MAX, TAG_LENGTH_MAX, TAG_SCOPE_BYTES_MAX } from '../limits.ts'
+import { TAG_SCOPE_BYTES_MAX } from '@quorate/protocol'
+import { ENTRY_TAGS_MAX, TAG_LENGTH_MAX } from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { Duration } from './duration.ts'
 import type { Moment, OperationOptions, RetryInvalidations } from './options.ts'

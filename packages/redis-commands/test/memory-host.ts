@@ -1,5 +1,6 @@
 // Runs programs against entries in memory, as a leader does, and shows replies as plain values.
 import {
+  type Effect,
   keyKindOf,
   largeProgramLimits,
   type LargeProgramLimits,
@@ -77,12 +78,8 @@ export class MemoryHost implements ProgramHost {
     return this
   }
 
-  /** Runs a body, and applies its effects. */
-  runBytes(body: Uint8Array) {
-    const run = runner.run(body, this)
-    let [step, yields] = [run.next(), 0]
-    for (; step.done !== true; step = run.next()) yields += 1
-    for (const effect of step.value.effects) {
+  apply(effects: readonly Effect[]): void {
+    for (const effect of effects) {
       const source = effect.op === 'put' ? effect : this.read(effect.key)
       if (effect.op === 'delete' || source === null) this.entries.delete(nameOf(effect.key))
       else
@@ -94,6 +91,14 @@ export class MemoryHost implements ProgramHost {
           version: (this.#version += 1),
         })
     }
+  }
+
+  /** Runs a body, and applies its effects. */
+  runBytes(body: Uint8Array) {
+    const run = runner.run(body, this)
+    let [step, yields] = [run.next(), 0]
+    for (; step.done !== true; step = run.next()) yields += 1
+    this.apply(step.value.effects)
     const reply = decodeProgramReply(step.value.reply)
     const replies = reply.type === 'ran' ? reply.replies : 'error' in reply ? [reply.error] : []
     return { ...step.value, reply, replies: replies.map(shown), replyBytes: step.value.reply.length, yields }

@@ -17,6 +17,9 @@ const LOOKUP_WORK = 2.75
 /** Comparing this many names with each other is faster than converting them to strings. */
 const FEW_MEMBERS = 8
 
+/** Takes the position of a name's first occurrence in the caller's list, if the member is new. The collection must already be hashed. */
+export type OnAdded = (position: number) => void
+
 export class Dictionary {
   readonly collection: Collection
   readonly tree: Tree
@@ -76,9 +79,9 @@ export class Dictionary {
   }
 
   /** Sets members, whose names are the items' keys. The last occurrence of a name wins. Returns the number of new members. */
-  set(members: readonly Item[]): number {
+  set(members: readonly Item[], onAdded?: OnAdded): number {
     const { collection, tree, length } = this
-    if (collection.isHashed) this.#setHashed(members)
+    if (collection.isHashed) this.#setHashed(members, onAdded)
     else if (!this.#setInHead(members)) {
       const existing = tree.slice(0, length, itemOf)
       tree.remove(0, length)
@@ -126,11 +129,15 @@ export class Dictionary {
     return names.map((name, index) => hashedItem(collection.seed, name, values?.[index] ?? NO_BYTES, index))
   }
 
-  #setHashed(members: readonly Item[]): void {
+  #setHashed(members: readonly Item[], onAdded?: OnAdded): void {
     const items = this.locate(
       members.map(({ key }) => key),
       members.map(({ value }) => value),
     )
+    if (onAdded !== undefined)
+      items.forEach((item, at) => {
+        if (item.stored === null && (at === 0 || !item.hasKeyOf(items[at - 1]))) onAdded(item.index)
+      })
     this.tree.put(items.filter((item, at) => !item.hasKeyOf(items[at + 1]) && isChange(item)))
   }
 

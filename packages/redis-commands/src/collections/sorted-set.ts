@@ -1,7 +1,7 @@
 // A sorted set is a tree ordered by score and name. Once it outgrows its head, it also has an index from names to scores.
 import { mapKeyOf } from '@quorate/protocol'
 import type { Collection } from './collection.ts'
-import { Dictionary } from './dictionary.ts'
+import { Dictionary, type OnAdded } from './dictionary.ts'
 import { COMMON_PREFIX_BYTES_MAX, commonPrefixTooLong } from './limits.ts'
 import { readScore, SCORE_BYTES, scoreItem, scoreKey } from './score.ts'
 import type { PrefixedItem } from '../formats/prefixed-item.ts'
@@ -141,10 +141,11 @@ export class SortedSet {
   set(
     members: readonly ScoredMember[],
     next: NextScore = (_, given) => given,
+    onAdded?: OnAdded,
   ): Pick<Update, 'added' | 'changed' | 'score'> {
     const update =
       (this.collection.isHashed ? null : this.#updateOfHead(members, next)) ??
-      this.#updateIndex(members, next)
+      this.#updateIndex(members, next, onAdded)
     this.#updateScores(update)
     for (const member of update.longMembers) this.#checkPrefix(member)
     return update
@@ -183,7 +184,7 @@ export class SortedSet {
   }
 
   /** Changes the index, which it creates if necessary. The caller must change the tree of scores. */
-  #updateIndex(members: readonly ScoredMember[], next: NextScore): Update {
+  #updateIndex(members: readonly ScoredMember[], next: NextScore, onAdded?: OnAdded): Update {
     const index = this.#index
     if (!this.collection.isHashed) {
       this.collection.startHashing()
@@ -199,6 +200,7 @@ export class SortedSet {
       const previous = scoreIn(item.stored)
       const current = pending ?? previous
       const score = update.count(current, next(current, members[item.index]?.score ?? 0))
+      if (current === null && score !== null) onAdded?.(item.index)
       const isRepeated = item.hasKeyOf(items[at + 1])
       pending = isRepeated ? score : null
       if (isRepeated || score === null || score === previous) return

@@ -33,7 +33,7 @@ const openList = (host: CollectionHost, key: Buffer = NO_BYTES): Collection =>
 const elementItem = (value: Buffer): Item => ({ key: NO_BYTES, value })
 const elementOf = ({ value }: ItemCursor): Buffer => value
 
-function pushTo({ tree }: Collection, side: Side, elements: readonly Buffer[]): void {
+export function pushTo({ tree }: Collection, side: Side, elements: readonly Buffer[]): void {
   if (side === 'LEFT') tree.insert(0, elements.toReversed().map(elementItem))
   else tree.insert(tree.length, elements.map(elementItem))
 }

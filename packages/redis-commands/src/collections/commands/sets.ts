@@ -4,7 +4,7 @@ import { countedKeys, type KeyCommands } from '../../command.ts'
 import { SetReply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import { type Handler, reading, writing } from '../command.ts'
-import { Dictionary, distinct } from '../dictionary.ts'
+import { Dictionary, distinct, type OnAdded } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'
 import { readAll } from '../tree/page-store.ts'
 import { NO_BYTES } from '../../formats/page.ts'
@@ -26,8 +26,11 @@ const openSet = (host: CollectionHost, key: Buffer = NO_BYTES): Dictionary =>
 const openSets = (host: CollectionHost, keys: readonly Buffer[]): Dictionary[] =>
   readAll(keys, (key) => openSet(host, key))
 
-const add = (set: Dictionary, names: readonly Buffer[]): number =>
-  set.set(names.map((key) => ({ key, value: NO_BYTES })))
+export const add = (set: Dictionary, names: readonly Buffer[], onAdded?: OnAdded): number =>
+  set.set(
+    names.map((key) => ({ key, value: NO_BYTES })),
+    onAdded,
+  )
 
 /** Returns the members in ascending order, or null unless Redis would keep them in that order. */
 export function sortedIntegersOf(names: readonly Buffer[]): string[] | null {

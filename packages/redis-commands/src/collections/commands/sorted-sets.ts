@@ -16,7 +16,7 @@ type Side = (typeof sides)[number]
 
 const addFlags: ReadonlySet<string> = new Set(['NX', 'XX', 'GT', 'LT', 'CH', 'INCR'])
 
-function parseAdd(
+export function parseAdd(
   args: readonly Buffer[],
   implied: readonly string[],
 ): { flags: Set<string>; members: ScoredMember[] } {

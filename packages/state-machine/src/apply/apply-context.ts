@@ -7,7 +7,13 @@ import { isKept, isLastingCollection, keptBytesOf, type KeptEntries } from '../e
 import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import type { ShardLoader } from '../loading/shard-loader.ts'
 import { contentOf } from '../entries/entry-content.ts'
-import { type ShardEntry, entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
+import {
+  type ShardEntry,
+  entryBytes,
+  type EntryFields,
+  type MaybeEntry,
+  pinnedBytes,
+} from '../entries/entry.ts'
 import { isVisible } from '../entries/is-visible.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
@@ -112,8 +118,11 @@ export function storedEntry(
 }
 
 /** Returns the entry, or null if it is flushed. */
-export const unlessFlushed = (key: Uint8Array, entry: MaybeEntry, { slots }: ApplyContext): MaybeEntry =>
-  entry !== null && slots.flushes.hides(key, entry) ? null : entry
+export const unlessFlushed = <Entry extends EntryFields>(
+  key: Uint8Array,
+  entry: Entry | null,
+  { slots }: ApplyContext,
+): Entry | null => (entry !== null && slots.flushes.hides(key, entry) ? null : entry)
 
 /** Returns the entry as commands see it. */
 export const seenEntry = (key: Uint8Array, entry: MaybeEntry, context: ApplyContext): MaybeEntry =>
@@ -139,11 +148,12 @@ export function putEntry(
 
 /** Like `putEntry`, for a caller that has already updated the deadline index. */
 export function putIndexedEntry(
-  { key, hash, slot }: HashedKey,
+  hashedKey: HashedKey,
   before: MaybeEntry,
   after: MaybeEntry,
   context: ApplyContext,
 ): void {
+  const { key, hash, slot } = hashedKey
   context.slots.replace(
     slot,
     (after === null ? 0 : 1) - (before === null ? 0 : 1),
@@ -165,17 +175,27 @@ export function putIndexedEntry(
   if (context.slots.isServed(slot)) informPolicy(key, hash, before, after, context.policy)
   countKey(key, slot, weightOf(key, unlessFlushed(key, before, context)), weightOf(key, after), context)
   if (before !== null) updateFlush(slot, before.version, pinnedBytes(key, before), context.slots)
-  const keptBefore = keptBytesOf(key, before)
+  countKept(hashedKey, before?.pinned === true, keptBytesOf(key, before), after, context)
+  const { active } = context.known.overlay
+  const ref = after === null ? active.putEntry(key, hash, null) : active.putHashed(key, hash, after)
+  if (before !== null && after !== null) active.records.setVisited(ref, true)
+}
+
+/** Adjusts the sums of kept entries. `keptBefore` is `keptBytesOf` of the replaced entry. */
+export function countKept(
+  { key, slot }: HashedKey,
+  wasPinned: boolean,
+  keptBefore: number,
+  after: EntryFields | null,
+  context: ApplyContext,
+): void {
   const keptAfter = keptBytesOf(key, after)
   if (keptBefore + keptAfter > 0 && context.loader.hasPassed(key, 0, key.length)) {
-    context.kept.add(slot, before?.pinned === true, -keptBefore)
+    context.kept.add(slot, wasPinned, -keptBefore)
     context.kept.add(slot, after?.pinned === true, keptAfter)
   }
   if (keptBefore > 0 && keptAfter === 0 && after?.pinned === true)
     context.databases.released(key, weightOf(key, after))
-  const { active } = context.known.overlay
-  const ref = after === null ? active.putEntry(key, hash, null) : active.putHashed(key, hash, after)
-  if (before !== null && after !== null) active.records.setVisited(ref, true)
 }
 
 function updateFlush(slot: number, replacedVersion: number, replacedBytes: number, slots: SlotTable): void {

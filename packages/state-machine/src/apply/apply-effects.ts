@@ -14,6 +14,7 @@ import type { ExecutedAnswer } from '../sessions/stored-answer.ts'
 import { type ApplyContext, getEntry, putEntry, viewEntry } from './apply-context.ts'
 import { checkAttempt, positionOf, refused } from './check-attempt.ts'
 import { reportChange } from './entry-change.ts'
+import { spliceInPlace } from './splice-in-place.ts'
 
 const noValue = new Uint8Array(0)
 const effectKinds = { put: 'set', splice: 'set', expire: 'redated', delete: 'deleted' } as const
@@ -63,6 +64,7 @@ function applyAll(effects: readonly LoggedEffect[], slot: number, context: Apply
       continue
     }
     const hashedKey = { key: effect.key, hash: context.known.hash(effect.key), slot }
+    if (effect.op === 'splice' && spliceInPlace(effect, hashedKey, context, first)) continue
     // Only `expire` passes the old value on to the new entry, and so needs a copy.
     const before = effect.op === 'expire' ? getEntry(hashedKey, context) : viewEntry(hashedKey, context)
     const after = entryAfter(effect, before, context.lastVersion + 1)

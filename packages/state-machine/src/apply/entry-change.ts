@@ -1,7 +1,7 @@
 // Reports the changes that a log entry made, for watchers and keyspace notifications. The report is built only if the host requests it.
 import { isCollectionKey } from '@quorate/protocol'
 import { contentOf } from '../entries/entry-content.ts'
-import type { MaybeEntry } from '../entries/entry.ts'
+import type { EntryFields } from '../entries/entry.ts'
 import type { EntryChange } from '../replicated-state.ts'
 import { type ApplyContext, type HashedKey, unlessFlushed } from './apply-context.ts'
 
@@ -12,8 +12,8 @@ import { type ApplyContext, type HashedKey, unlessFlushed } from './apply-contex
 export function reportChange(
   kind: EntryChange['kind'],
   { key, slot }: HashedKey,
-  stored: MaybeEntry,
-  after: MaybeEntry,
+  stored: EntryFields | null,
+  after: EntryFields | null,
   context: ApplyContext,
   firstVersion: number = context.lastVersion,
 ): void {

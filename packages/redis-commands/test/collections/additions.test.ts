@@ -132,6 +132,13 @@ it('a pass writes nothing if it repeats the members, but writes if it changes a 
   ).toHaveLength(1)
 })
 
+it('a pass saves a member that has outgrown the head, even if the later commands add nothing', () => {
+  const host = Object.assign(new MemoryHost(), { pageBytes: 64 })
+  const line = ['SADD', KEY, 'm'.repeat(100)]
+  expect(runPass(host, [line, line]).replies).toEqual([1, 0])
+  expect(host.send('SCARD', KEY)).toBe(1)
+})
+
 it('a pass throws for a wrong score, a wrong type and a missing right', () => {
   const host = new MemoryHost()
   const scores = (...given: string[]): Words[] => given.map((one) => ['ZADD', KEY, one, 'member'])

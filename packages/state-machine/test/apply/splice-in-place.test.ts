@@ -23,6 +23,7 @@ vi.mock('../../src/apply/splice-in-place.ts', { spy: true })
 
 const [{ prefix, slot }] = pinnedDatabases
 const id = new Uint8Array(8).fill(7)
+const lock = encodeLockValue({ id: 'a'.repeat(32), ttl: 5_000, holder: 'a host' })
 const keyOf = (name: string): Buffer => Buffer.concat([prefix, Buffer.from(name)])
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
@@ -39,7 +40,7 @@ const rows = [
   { key: pageKey(slot, id, 1), first: Buffer.alloc(120, '\0page') },
   { key: pageKey(slot, id, 2), first: head(4_096) },
   { key: ownerKey(slot, id), first: encodeOwnerRecord({ key: keyOf('paged'), isDead: false, keepUntil: 0 }) },
-  { key: keyOf('lock'), first: encodeLockValue({ id: 'a'.repeat(32), ttl: 5_000, holder: 'a host' }) },
+  { key: keyOf('lock'), first: lock },
 ]
 
 const retention = fc.record({
@@ -201,4 +202,15 @@ it('a splice that reaches beyond its page stops the replica', () => {
   expect(() => apply(replica, [{ op: 'splice', ranges, ...fields }])).toThrow(
     'a splice does not fit its entry',
   )
+})
+
+it('a splice that turns a head into a lock is reported as a lock', () => {
+  const replica = replicaWith(0, false)
+  const { key, first } = rows[0]
+  const fields = { key, expiresAt: 0, pinned: true }
+  apply(replica, [{ op: 'put', value: { type: 'bytes', bytes: first }, ...fields }])
+  apply(replica, [
+    { op: 'splice', ranges: [{ offset: 0, removed: first.length, inserted: lock }], ...fields },
+  ])
+  expect(replica.state.lockChanges.map((change) => change.lock?.claim.holder)).toEqual(['a host'])
 })

@@ -12,14 +12,12 @@ import {
   writeCollectionHeader,
 } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { expect, it, vi } from 'vitest'
-import { spliceInPlace } from '../../src/apply/splice-in-place.ts'
+import { afterAll, expect, it, vi } from 'vitest'
 import { DatabaseCounts } from '../../src/databases/database-counts.ts'
+import { EntryTable } from '../../src/entries/entry-table.ts'
 import { RecordArena } from '../../src/entries/record-arena.ts'
 import { S3Fifo } from '../../src/eviction/s3-fifo.ts'
 import { commandsEntry, foundFor, GROUP, StateTestReplica } from '../support/replica.ts'
-
-vi.mock('../../src/apply/splice-in-place.ts', { spy: true })
 
 const [{ prefix, slot }] = pinnedDatabases
 const id = new Uint8Array(8).fill(7)
@@ -127,13 +125,20 @@ const spies = [
   vi.spyOn(DatabaseCounts.prototype, 'released'),
 ]
 
+/** Among effects, only a splice in place calls `put` to replace a record. The general path calls `putHashed`. */
+const tablePut = vi.spyOn(EntryTable.prototype, 'put')
+let splicesInPlace = 0
+
+afterAll(() => void vi.restoreAllMocks())
+
 /** Applies the effects, and returns everything that they may have changed. */
 function apply(replica: StateTestReplica, effects: readonly LoggedEffect[]): string {
   const { state } = replica
   const result = { type: 'program', status: 'replied', reply: new Uint8Array(0) } as const
   const programs = [{ attempt: null, slot: slotOf(prefix), result, effects }]
-  for (const spy of spies) spy.mockClear()
+  for (const spy of [...spies, tablePut]) spy.mockClear()
   replica.append(commandsEntry(1, { kind: 'effects', group: GROUP, base: state.appliedIndex, programs }))
+  splicesInPlace += tablePut.mock.calls.filter(([replaced]) => replaced !== 0).length
   const { stats, lastVersion, changes, pageChanges, lockChanges, garbageCandidates, earliestDeadline } = state
   const reader = state.programRows()
   return shown({
@@ -189,8 +194,7 @@ it('a splice in place has the effects of putting its result, also across checkpo
     ),
     { numRuns: 50 },
   )
-  const inPlace = vi.mocked(spliceInPlace).mock.results.filter(({ value }) => value === true)
-  expect(inPlace.length).toBeGreaterThan(100)
+  expect(splicesInPlace).toBeGreaterThan(100)
 })
 
 it('a splice that reaches beyond its page stops the replica', () => {

@@ -18,6 +18,8 @@ export interface ObservedBatch {
   readonly appliedAtStart: number
   readonly section: Uint8Array
   readonly runs: readonly ObservedRun[]
+  /** The body of each run's request, or null for a program of the leader itself. */
+  readonly bodies: readonly (Uint8Array | null)[]
 }
 
 /** One program or bundle. @internal */

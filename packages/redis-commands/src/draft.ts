@@ -67,6 +67,8 @@ export class Draft {
   /** See `ProgramBody.hasMainThreadBudget`. */
   hasMainThreadBudget = false
   hasRunScript = false
+  /** True once an entry was written with `isNewLock`, which must not hold for a later program. */
+  hasNewLock = false
   /** The counted lookups so far. A command that fails keeps its own, as in Redis. */
   hits = 0
   misses = 0
@@ -197,6 +199,7 @@ export class Draft {
   put(key: Buffer, { value, expiresAt, pinned, isNewLock }: DraftEntry, isCounted = false): void {
     const row = this.#userRow(key, 'write')
     if (isCounted) row.counted = value
+    this.hasNewLock ||= isNewLock === true
     if (this.#isInScript) row.entryClass = 'keptIfSmall'
     this.#write(row, draftEntry(value, expiresAt, pinned || this.isInPinnedDatabase(key), isNewLock))
   }

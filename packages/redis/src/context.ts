@@ -203,11 +203,6 @@ export interface PortCommand extends CommandSpec {
   readonly isPop?: true
   /** Set if the command often writes nothing, as when idle workers repeat it. The port tries it as a read-only program first. */
   readonly polls?: true
-  /**
-   * Set if the command changes one collection, and never deletes it or changes its deadline. Watchers and keyspace notifications therefore
-   * lose nothing if the commands of several connections share a program.
-   */
-  readonly onlyAdds?: true
   /** The command stays in order with the programs on its slot, even when it is native or declares only one key (rule 33). */
   readonly takesSlot?: true
   /** For EVAL and its variants, whether the first argument is the script's source or its SHA-1. */

@@ -27,6 +27,12 @@ export class WorkStopwatch {
     this.us += us
     this.#meter.charge(us)
   }
+
+  /** Passes on time that this stopwatch has measured for another program of the same connection. */
+  moveTo(other: WorkStopwatch, us: number): void {
+    this.us -= us
+    other.us += us
+  }
 }
 
 /** Takes the next step of a run. */

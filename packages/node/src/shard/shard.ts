@@ -129,7 +129,17 @@ export class Shard implements ReplicaBehaviour {
     this.#eviction = new ShardEviction(deps, () => this.#admission.pendingBytes)
     this.#admission = new WriteAdmission({ ...deps, lockCount: () => this.locks.count }, this.#eviction)
     const [admission, eviction, fetches] = [this.#admission, this.#eviction, this.#fetches]
-    this.#programs = new ShardPrograms({ ...parts, executor, large, admission, eviction, moving, fetches })
+    const { watch } = this
+    this.#programs = new ShardPrograms({
+      ...parts,
+      executor,
+      large,
+      admission,
+      eviction,
+      moving,
+      fetches,
+      watch,
+    })
     const hasGarbage = (slot: number): boolean => this.#programs.pinnedGarbageBytes(slot) > 0
     this.#flushes = new FlushCollector({ host, replica, moving, hasGarbage })
   }

@@ -165,6 +165,14 @@ export class WriteAdmission {
     return admission
   }
 
+  /** Returns true if no quota would finally refuse programs that grow the slot by this much. It reserves and evicts nothing. */
+  hasRoom(slot: number, bytes: number): boolean {
+    const limit = this.#limit
+    if (limit === 0) return true
+    if (isPinnedDatabaseSlot(slot)) return this.#databases.fits(slot, bytes)
+    return this.#stats.pinnedBytes + this.#pendingPinned + bytes <= limit * PINNED_FRACTION
+  }
+
   #judgeProgram({
     slot,
     bytes,

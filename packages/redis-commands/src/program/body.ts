@@ -34,6 +34,9 @@ export interface ProgramBody {
   readonly settings?: CommandSettings
 }
 
+/** Decoding this many bytes of a body counts as a microsecond of work. */
+export const BODY_BYTES_PER_WORK = 128
+
 const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_PLAIN_PORT, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
 const IS_UNCOUNTED = 32
 /** This flag is the top bit of the seed. */

@@ -2,7 +2,8 @@
 import { type LuaEngine, scriptLimits, WAITS, WorkBudget } from '@quorate/lua'
 import { type LargeProgramLimits, programLimits, slotOf } from '@quorate/protocol'
 import { EMPTY_BUFFER, unsupported } from '../arguments.ts'
-import { acceptsCount, fullNameOf, keysIn } from '../command.ts'
+import { addInOnePass, sharedAdditions } from '../collections/additions.ts'
+import { acceptsCount, type CommandContext, fullNameOf, keysIn } from '../command.ts'
 import { storedKey } from '../databases.ts'
 import { Draft } from '../draft.ts'
 import {
@@ -16,7 +17,7 @@ import {
   TransactionAbort,
   wrongArgumentCount,
 } from '../errors.ts'
-import { NO_LOOKUPS, type ProgramHost, type ProgramOutcome } from '../host.ts'
+import { type Lookups, NO_LOOKUPS, type ProgramHost, type ProgramOutcome } from '../host.ts'
 import { programLimitError } from '../limit-errors.ts'
 import {
   type ErrorReply,
@@ -41,13 +42,13 @@ import { isEmptyReply, type ProgramReply, type PublishedMessage } from './progra
 import { callOrWait } from '../scripts/row-waits.ts'
 import { argumentBytesOf, LARGE_WORK_MAX, largeWorkLimit, mainThreadBudget } from '../work-limit.ts'
 
-interface ExecutionDeps {
+export interface ExecutionDeps {
   readonly engine: LuaEngine
   readonly scripts: ScriptLru
 }
 
 /** Outside a transaction, no further command begins after 256 KiB of replies and writes, so that the program fits a log entry. */
-const SHARED_BYTES_MAX = 262_144
+export const SHARED_BYTES_MAX = 262_144
 /**
  * The page bytes that a program may free itself (2 MiB). The garbage collector frees the rest, so that deleting many collections stays
  * within the limits of a program. A large program frees no more: its heads alone may take all the keys that it is allowed.
@@ -72,6 +73,10 @@ export class ProgramExecution {
   #argumentBytes = 0
   #earlierWork = PROGRAM_WORK
   readonly #draft: Draft
+  /** What the earlier programs of a lane have left in the draft. Null if the draft is this program's alone. */
+  readonly #earlierBytes: number | null
+  /** True if the program has failed in a draft of its own, which is cheaper to ignore than to roll back. */
+  #isVoid = false
   /** The body's own scripts. Other runs could evict them from the runner's cache while this run yields. */
   readonly #sources: Map<string, Buffer> | null
   readonly #replies: Reply[] = []
@@ -79,18 +84,36 @@ export class ProgramExecution {
   readonly #messages: PublishedMessage[] = []
   /** True if a read-only run has refused a write. The port then sends all commands of a probe again, so their lookups must not count. */
   #hasRefusedWrite = false
+  /** False once a pass over several additions has failed. A pass can neither wait for rows nor list the accesses of each command. */
+  #mayJoinAdditions: boolean
 
-  constructor(deps: ExecutionDeps, body: ProgramBody, host: ProgramHost, place: 'leader' | 'port') {
+  /** In a lane, the program continues the draft of the `previous` one. */
+  constructor(
+    deps: ExecutionDeps,
+    body: ProgramBody,
+    host: ProgramHost,
+    place: 'leader' | 'port',
+    previous: ProgramExecution | null = null,
+  ) {
     const { scripts = [] } = body
     this.#deps = deps
     this.#body = body
     this.#host = host
     this.#isAtLeader = place === 'leader'
     this.#large = host.large?.limits
-    this.#budget = new WorkBudget(
-      this.#large === undefined ? scriptLimits.work : () => this.#largeWorkLimit(),
-    )
-    this.#draft = new Draft(host, this.#budget)
+    if (previous === null) {
+      this.#budget = new WorkBudget(
+        this.#large === undefined ? scriptLimits.work : () => this.#largeWorkLimit(),
+      )
+      this.#draft = new Draft(host, this.#budget)
+    } else {
+      this.#budget = previous.#budget
+      this.#budget.spent = 0
+      this.#draft = previous.#draft
+    }
+    this.#earlierBytes = previous === null ? null : this.#draft.bytes
+    this.#mayJoinAdditions =
+      this.#isAtLeader && this.#large === undefined && host.waits == null && host.listsKeys !== true
     if (this.#isAtLeader) this.#draft.freeableBytes = FREED_BYTES_MAX
     this.#draft.hasMainThreadBudget = body.hasMainThreadBudget === true && this.#large === undefined
     this.#sources = scripts.length === 0 ? null : new Map(scripts.map((source) => [shaOf(source), source]))
@@ -100,28 +123,62 @@ export class ProgramExecution {
     return this.#earlierWork + this.#budget.spent + REPLY_VALUE_WORK * this.#replySize.values
   }
 
+  /** True if another program may continue the draft, and would run as it does after this one's commit. */
+  get mayShareDraft(): boolean {
+    const { bytes, messages, hasNewLock, hasFlushed } = this.#draft
+    return bytes <= SHARED_BYTES_MAX && messages.length === 0 && !hasNewLock && !hasFlushed
+  }
+
   *run(): Generator<void, ProgramOutcome<ProgramReply>> {
+    const reply = yield* this.runCommands()
+    const { effects, removesFirst, lookups } = this.changes()
+    const outcome = {
+      reply,
+      effects,
+      removesFirst,
+      work: this.work,
+      isComplete: this.isComplete(reply),
+      lookups,
+    }
+    const blocks =
+      this.#body.blocksIfEmpty === true && reply.type === 'ran' && reply.replies.every(isEmptyReply)
+    return blocks ? { ...outcome, blocks } : outcome
+  }
+
+  /** Unless the reply is `ran`, the program adds neither effects nor lookups to `changes`. */
+  *runCommands(): Generator<void, ProgramReply> {
     if (this.#isAtLeader) for (const [sha, source] of this.#sources ?? []) this.#deps.scripts.add(sha, source)
+    const draft = this.#draft
+    const { hits, misses, lastAccess } = draft
     let reply: ProgramReply
+    if (this.#earlierBytes !== null) draft.save()
     try {
-      reply = yield* this.#draft.hasMainThreadBudget && this.#host.isReadOnly
+      reply = yield* draft.hasMainThreadBudget && this.#host.isReadOnly
         ? this.#readInOneTurn()
         : this.#runAll()
     } catch (error) {
       if (!(error instanceof CommandError)) throw error
       reply = { type: 'failed', error: error.failure }
     }
-    const effects = reply.type === 'ran' ? this.#draft.effects() : []
-    // The port publishes after the commit, and the connection's later writes must not take effect before that.
-    const isComplete =
-      reply.type === 'ran' && reply.replies.length === this.#body.commands.length && !this.#draft.hasReceivers
+    if (this.#earlierBytes === null) this.#isVoid = reply.type !== 'ran'
+    else if (reply.type === 'ran') draft.release()
+    else draft.rollBack()
+    if (reply.type !== 'ran' || this.#hasRefusedWrite || this.#body.isUncounted === true)
+      Object.assign(draft, { hits, misses, lastAccess })
+    return reply
+  }
+
+  /** The port publishes after the commit, and the connection's later writes must not take effect before that. */
+  isComplete(reply: ProgramReply): boolean {
+    const { length } = this.#body.commands
+    return reply.type === 'ran' && reply.replies.length === length && !this.#draft.hasReceivers
+  }
+
+  /** Returns what the draft holds, which in a lane includes the earlier programs. */
+  changes(): Pick<ProgramOutcome, 'effects' | 'removesFirst'> & { readonly lookups: Lookups } {
     const { hits, misses, lastAccess, removesFirst } = this.#draft
-    const isCounted = reply.type === 'ran' && !this.#hasRefusedWrite && this.#body.isUncounted !== true
-    const lookups = isCounted ? { hits, misses, lastAccess } : NO_LOOKUPS
-    const outcome = { reply, effects, removesFirst, work: this.work, isComplete, lookups }
-    const blocks =
-      this.#body.blocksIfEmpty === true && reply.type === 'ran' && reply.replies.every(isEmptyReply)
-    return blocks ? { ...outcome, blocks } : outcome
+    const lookups = hits + misses === 0 && lastAccess === null ? NO_LOOKUPS : { hits, misses, lastAccess }
+    return { effects: this.#isVoid ? [] : this.#draft.effects(), removesFirst, lookups }
   }
 
   /** The state could change during a yield, so the leader gives up a read-only program at its first one. */
@@ -143,8 +200,9 @@ export class ProgramExecution {
     if (watched.filter(({ key, version }) => this.#draft.versionOf(key) !== version).length > 0)
       return { type: 'watchFailed' }
     let yieldAt = this.work + scriptLimits.sliceWork
-    for (const command of commands) {
-      const isFull = this.work >= yieldAt || this.#replySize.bytes + this.#draft.bytes > SHARED_BYTES_MAX
+    for (let command = commands[0]; command !== undefined; command = commands[this.#replies.length]) {
+      const bytes = this.#replySize.bytes + this.#draft.bytes - (this.#earlierBytes ?? 0)
+      const isFull = this.work >= yieldAt || bytes > SHARED_BYTES_MAX
       if (!isTransaction && (isFull || this.#draft.hasReceivers)) break
       if (!this.#isAtLeader || this.#large !== undefined) this.#renewBudget()
       if (this.work >= yieldAt) {
@@ -152,7 +210,7 @@ export class ProgramExecution {
         yieldAt = this.work + scriptLimits.sliceWork
       }
       const { hits, misses, lastAccess } = this.#draft
-      const refusal = yield* this.#runOne(command)
+      const refusal = this.#addTogether(command) ? null : yield* this.#runOne(command)
       if (refusal !== null) {
         // The port sends this command again.
         Object.assign(this.#draft, { hits, misses, lastAccess })
@@ -189,6 +247,32 @@ export class ProgramExecution {
     return isTransaction && commands.length > 1 && this.#earlierWork + this.#budget.spent > workMax
       ? programLimitError('transaction_work', workMax / 1_000)
       : null
+  }
+
+  /** Runs the command and the additions behind it in one pass, and adds their replies. Returns false if they must run singly. */
+  #addTogether({ database }: ProgramCommand): boolean {
+    const { commands } = this.#body
+    const from = this.#replies.length
+    const count = this.#mayJoinAdditions ? sharedAdditions(commands, from) : 0
+    if (count < 2) return false
+    const additions = commands.slice(from, from + count)
+    const { spent } = this.#budget
+    this.#draft.save()
+    try {
+      for (const reply of addInOnePass(additions, this.#contextOf(database))) {
+        this.#replies.push(reply)
+        this.#replySize.add(reply)
+      }
+    } catch {
+      // The command whose error this is gets it again when it runs singly, with all of its own budget.
+      this.#draft.rollBack()
+      this.#earlierWork += this.#budget.spent - spent
+      this.#budget.spent = spent
+      return (this.#mayJoinAdditions = false)
+    }
+    this.#draft.release()
+    for (const { argv } of additions) this.#argumentBytes += argumentBytesOf(argv)
+    return true
   }
 
   /** Adds the command's reply, or returns the reason why the command cannot run here. */
@@ -237,15 +321,7 @@ export class ProgramExecution {
     const args = argv.slice(1)
     this.#argumentBytes += argumentBytesOf(argv)
     if (!acceptsCount(spec, args)) throw new CommandError(wrongArgumentCount(fullNameOf(name, spec, args)))
-    const { settings = defaultCommandSettings } = this.#body
-    const context = {
-      draft: this.#draft,
-      host: this.#host,
-      budget: this.#budget,
-      database,
-      settings,
-      scriptArgs: null,
-    }
+    const context = this.#contextOf(database)
     if ('run' in spec) {
       if (!this.#isAtLeader) return yield* callCommandInSlices(spec, args, context)
       const { waits = null } = this.#host
@@ -267,6 +343,18 @@ export class ProgramExecution {
       largeWorkLimit: mayRunAgain ? () => this.#largeWorkLimit() : null,
     }
     return yield* runScript(this.#deps.engine, run, context, this.#host)
+  }
+
+  #contextOf(database: number): CommandContext {
+    const { settings = defaultCommandSettings } = this.#body
+    return {
+      draft: this.#draft,
+      host: this.#host,
+      budget: this.#budget,
+      database,
+      settings,
+      scriptArgs: null,
+    }
   }
 
   #scriptOf(spec: EvalSpec, given: Buffer): Script {

@@ -3,15 +3,15 @@ import { LuaEngine } from '@quorate/lua'
 import { NO_LOOKUPS, type ProgramHost, type ProgramOutcome } from '../host.ts'
 import { ErrorReply } from '../reply.ts'
 import { ScriptLru } from '../scripts/script-lru.ts'
-import { decodeProgram, type ProgramBody } from './body.ts'
+import { BODY_BYTES_PER_WORK, decodeProgram, type ProgramBody } from './body.ts'
 import { ProgramExecution } from './execution.ts'
+import { Lane, type LaneOutcome, type LaneSharing, type NextBody } from './lane.ts'
 import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
 
 /** The size of the script cache (32 MiB). An evicted script costs its next caller one extra round trip. */
 const SCRIPTS_BYTES_MAX = 33_554_432
-const BODY_BYTES_PER_WORK = 128
 
-/** Both ways to run a program yield after about every 5 ms of work, and while they wait for rows. To abandon a run, call the generator's `return`. */
+/** All ways to run a program yield after about every 5 ms of work, and while they wait for rows. To abandon a run, call the generator's `return`. */
 export class ProgramRunner {
   readonly #deps: { readonly engine: LuaEngine; readonly scripts: ScriptLru }
 
@@ -54,6 +54,20 @@ export class ProgramRunner {
         removesFirst: false,
         work: (execution?.work ?? 0) + bodyWork,
       }
+    }
+  }
+
+  /** Runs the first programs of a bundle together. Returns only the wasted work if one of them cannot run, which `run` then reports. */
+  *runLane(
+    nextBody: NextBody,
+    sharing: LaneSharing,
+    host: ProgramHost,
+  ): Generator<void, LaneOutcome | number> {
+    const lane = new Lane(this.#deps, nextBody, host)
+    try {
+      return yield* lane.run(sharing)
+    } catch {
+      return lane.work
     }
   }
 

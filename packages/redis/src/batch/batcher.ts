@@ -1,7 +1,7 @@
 // Batches the calls of all connections that share a client (docs/internals/redis-port.md, "Batches"). It knows neither sockets nor real
 // time, so the simulator's workloads use it too.
 //
-// The `SET`s of each of the databases 16 to 31 share a request, and additions to one collection a program. If a shard refuses shared
+// The `SET`s of each of the databases 16 to 31 share a request. If a shard refuses shared
 // reads or `SET`s, they are repeated as programs. If it refuses a bundle, each call tries alone.
 import {
   type AbortCheck,
@@ -62,11 +62,6 @@ export class Batcher {
     )
   }
 
-  /** Calls `prepare` when the next batch of writes is about to leave. The calls that it makes join that batch. */
-  beforeNextWrites(prepare: () => void): void {
-    this.#writeQueue.beforeNextBatch(prepare)
-  }
-
   /** Runs ordinary programs that do not block, as `ProgramSequence` describes. Never rejects. */
   run(programs: ProgramSequence['programs']): Promise<readonly ProgramEnd[]> {
     const queue = programs[0].isReadOnly ? this.#readQueue : this.#writeQueue
@@ -76,24 +71,22 @@ export class Batcher {
   #send(calls: readonly Call[]): Promise<unknown> {
     const writes: WriteCall[] = []
     const reads = new Map<GroupId, ReadCall[]>()
-    const programs = new Map<GroupId, ProgramSequence[]>()
+    const programs = new Map<number, ProgramSequence[]>()
     for (const call of calls) {
       if (call.type === 'write') writes.push(call)
-      else if (call.type === 'read') this.#addByShard(reads, call.keys[0], call)
-      else this.#addByShard(programs, call.programs[0].key, call)
+      else if (call.type === 'read')
+        reads.getOrInsertComputed(this.#client.shardOf(slotOf(call.keys[0])), noCalls).push(call)
+      else programs.getOrInsertComputed(slotOf(call.programs[0].key), noCalls).push(call)
     }
     const requests = writes.length > 0 ? this.#writes.send(writes) : []
     for (const some of reads.values()) requests.push(...this.#reads.send(some))
-    for (const some of programs.values()) requests.push(...this.#bundles.send(some))
+    // The programs of each slot become neighbours, because only those can share a lane at the leader.
+    for (const slots of Map.groupBy(programs, ([slot]) => this.#client.shardOf(slot)).values())
+      requests.push(...this.#bundles.send(slots.flatMap(([, some]) => some)))
     // This turn is already ending, so the client would send the batch only in the next one.
     this.#client.flush?.()
     return Promise.all(requests)
   }
-
-  #addByShard<One>(byShard: Map<GroupId, One[]>, key: Uint8Array, call: One): void {
-    const shard = this.#client.shardOf(slotOf(key))
-    const calls = byShard.get(shard)
-    if (calls === undefined) byShard.set(shard, [call])
-    else calls.push(call)
-  }
 }
+
+const noCalls = <One>(): One[] => []

@@ -14,7 +14,6 @@ import {
 } from './native.ts'
 
 const pop = { isPop: true } as const
-const addition = { onlyAdds: true } as const
 
 const atThePort: Readonly<Record<string, Partial<PortCommand>>> = {
   get: { native: 'read' },
@@ -37,12 +36,6 @@ const atThePort: Readonly<Record<string, Partial<PortCommand>>> = {
   // Its patterns may read any key of the slot.
   sort_ro: { takesSlot: true },
   pfadd: { polls: true },
-  hset: addition,
-  hmset: addition,
-  hsetnx: addition,
-  hincrby: addition,
-  lpush: addition,
-  rpush: addition,
   lpop: pop,
   rpop: pop,
   lmpop: pop,
@@ -53,17 +46,13 @@ const atThePort: Readonly<Record<string, Partial<PortCommand>>> = {
   blmpop: { ...pop, ...blockingPop('llen', 'counted') },
   blmove: { ...pop, ...blockingPop('llen', 'move') },
   brpoplpush: { ...pop, ...blockingPop('llen', 'move') },
-  sadd: addition,
   spop: pop,
-  zadd: addition,
-  zincrby: addition,
   zpopmin: pop,
   zpopmax: pop,
   zmpop: pop,
   bzpopmin: { ...pop, ...blockingPop('zcard', 'keys') },
   bzpopmax: { ...pop, ...blockingPop('zcard', 'keys') },
   bzmpop: { ...pop, ...blockingPop('zcard', 'counted') },
-  xadd: addition,
   xread: blockingStreamRead(xread),
   xreadgroup: { ...pop, polls: true, ...blockingStreamRead(xreadgroup) },
   xautoclaim: { polls: true },

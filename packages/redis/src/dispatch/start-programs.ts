@@ -5,7 +5,6 @@ import type { Context } from '../context.ts'
 import { runAllAtLeader } from '../programs/leader.ts'
 import { type PortProgram, type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { routeOf, writesTooMuch } from '../programs/route.ts'
-import { startAddition } from './additions.ts'
 import { endCall, type JobOwner } from './end-call.ts'
 import { type CallJobs, isNativeWrite, type Job, preparedOf } from './job.ts'
 import { type Part, replyOf, runPart } from './run-part.ts'
@@ -28,8 +27,6 @@ export function startPrograms(candidates: CallJobs, context: Context, owner: Job
   // NOLOOP needs the versions of the connection's changes, so its program is shared with no other connection.
   if (parts.length === 1 && context.tracking.tracker?.options.noLoop === true)
     return runPart({ ...part, program: { ...part.program, reportsVersions: true } }, null, context, owner)
-  if (jobs.length === 1 && first.route !== 'alone' && routeOf(part.program).shares === 'program')
-    return startAddition(part, context, owner)
   if (parts.length === 1) return runPart(part, null, context, owner)
   const programs = parts.map(({ program }) => program) as [PortProgram, ...PortProgram[]]
   runAllAtLeader(context, programs).then(

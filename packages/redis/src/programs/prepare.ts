@@ -27,13 +27,12 @@ export interface PreparedCommand extends ProgramCommand {
   /** `argv` names the script only by its SHA-1. */
   readonly script: Script | null
   readonly isReadOnly: boolean
-  /** For these three, see `PortCommand`. */
+  /** For these two, see `PortCommand`. */
   readonly isPop?: boolean
   readonly polls?: boolean
-  readonly onlyAdds?: boolean
   /** Set if the port looks into the reply, which therefore must not be transcoded. */
   readonly needsDecoding?: boolean
-  /** Set when the command's job starts. A program can hold commands of several jobs and connections. */
+  /** Set when the command's job starts. A program can hold commands of several jobs. */
   work?: CommandWork
 }
 
@@ -73,7 +72,6 @@ export function prepareCommand(
       isReadOnly: isReadOnly || definition?.onlyReads?.(args) === true,
       isPop: definition?.isPop === true,
       polls: definition?.polls === true,
-      onlyAdds: definition?.onlyAdds === true,
     }
   try {
     parseKeyCount(args)

@@ -13,7 +13,7 @@ export interface Route {
   readonly reason: string
   readonly isReadOnly: boolean
   /** What the commands may share with those of other connections. */
-  readonly shares: 'program' | 'bundle' | 'nothing'
+  readonly shares: 'bundle' | 'nothing'
 }
 
 /** An attempt that has changed nothing. */
@@ -66,13 +66,12 @@ function to(
   reason: string,
   isReadOnly = onlyReads(program),
 ): Route {
-  const { commands, isTransaction, blocksIfEmpty, isAborted, reportsVersions } = program
+  const { blocksIfEmpty, isAborted, reportsVersions } = program
   // A bundle can neither wait at the leader nor end for only one of its programs. Nor does its answer say which versions belong to which
   // program.
   const needsRequest = blocksIfEmpty || isAborted !== undefined || (reportsVersions && !isReadOnly)
   const isAlone = needsRequest || (place !== 'leader' && place !== 'probe')
-  const isAddition = commands.length === 1 && !isTransaction && commands[0]?.onlyAdds
-  return { place, reason, isReadOnly, shares: isAlone ? 'nothing' : isAddition ? 'program' : 'bundle' }
+  return { place, reason, isReadOnly, shares: isAlone ? 'nothing' : 'bundle' }
 }
 
 const isWorthProbing = (commands: readonly PreparedCommand[]): boolean =>

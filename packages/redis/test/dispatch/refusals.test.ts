@@ -2,8 +2,6 @@
 import { storedKey } from '@quorate/redis-commands'
 import assert from 'node:assert/strict'
 import type { Cache } from '@quorate/client'
-import { decodeProgram } from '@quorate/redis-commands'
-import { decodeBundle, type Program } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'
@@ -202,25 +200,25 @@ it("a key that is too long fails no other connection's command", async () => {
   expect(await together(open, cache, 16, pipelines)).toEqual(['-ERR', '$-1', '-ERR', '+OK', '-ERR', '$-1'])
 })
 
-it('additions of several connections to one collection share a program, and each succeeds or fails alone', async () => {
+it('additions of several connections to one collection each succeed or fail alone', async () => {
   const { open } = await startNodes(['n1'], 1, { maxBytes: 20_000 })
   const { cache, ask } = await open({ port: 'plain' })
   await ask(`SET filler ${'x'.repeat(8_500)}`, 'RPUSH q first')
-  const runProgram = cache.runProgram.bind(cache)
-  const sizes: number[] = []
-  cache.runProgram = (program: Program) => {
-    const bodies = decodeBundle(program.body) ?? [program]
-    sizes.push(...bodies.map(({ body }) => decodeProgram(body).commands.length))
-    return runProgram(program)
-  }
   const pipelines = [['RPUSH q a'], ['RPUSH q b c'], ['SADD q d'], ['LTRIM q 0 -1']]
   expect(await together(open, cache, 16, pipelines)).toEqual([':2', ':4', '-WRONGTYPE', '+OK'])
-  expect(sizes.toSorted((one, other) => one - other)).toEqual([1, 3])
   const withLarge = [['RPUSH q e'], [`RPUSH q ${'x'.repeat(2_000)}`], ['RPUSH q f']]
   expect(await together(open, cache, 16, withLarge)).toEqual([':5', '-OOM', ':6'])
 })
 
-it('additions of connections with different tokens share no program', async () => {
+it("near a quota, one connection's deletion makes no room for another's earlier write", async () => {
+  const { open } = await startNodes(['n1'], 1, { maxBytes: 20_000 })
+  const { cache, ask } = await open({ port: 'plain' })
+  await ask(`SET filler ${'x'.repeat(8_500)}`)
+  const pipelines = [[`RPUSH q ${'x'.repeat(2_000)}`], ['LPOP r'], ['LTRIM q 1 0']]
+  expect(await together(open, cache, 16, pipelines)).toEqual(['-OOM', '$-1', '+OK'])
+})
+
+it('additions of connections with different tokens keep their rights', async () => {
   const { cluster, open } = await startNodes(['n1'], 1, { tokens: { admin: 'first-admin-token' } })
   const { admin } = (await open({ token: 'first-admin-token' })).cache
   const openWith = async (...rights: ('read' | 'write')[]) =>

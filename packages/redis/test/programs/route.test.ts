@@ -23,10 +23,8 @@ const multi = { isTransaction: true }
 const programs = {
   read: program('hgetall h'),
   write: program('srem s a'),
-  addition: program('sadd s a'),
   pipeline: program('sadd s a; scard s'),
   'MULTI of reads': program('hgetall h; ttl h', multi),
-  'MULTI of one addition': program('sadd s a', multi),
   poll: program('pfadd p a'),
   'script without keys': program('eval return 0'),
   'blocked read': program('llen l', { blocksIfEmpty: true }),
@@ -44,10 +42,8 @@ const programs = {
 it.each([
   ['read', 'leader', true, 'bundle', 'it may fit the budget'],
   ['write', 'leader', false, 'bundle', 'it may fit the budget'],
-  ['addition', 'leader', false, 'program', 'it may fit the budget'],
   ['pipeline', 'leader', false, 'bundle', 'it may fit the budget'],
   ['MULTI of reads', 'leader', true, 'bundle', 'it may fit the budget'],
-  ['MULTI of one addition', 'leader', false, 'bundle', 'it may fit the budget'],
   ['poll', 'probe', true, 'bundle', 'it often changes nothing'],
   ['script without keys', 'port', false, 'nothing', 'it has no slot yet'],
   ['blocked read', 'leader', true, 'nothing', 'it may fit the budget'],

@@ -22,6 +22,8 @@ export interface PredictedSections {
   readonly attempts: PendingAttempts
   /** True if the sections may also remove any expired entry. */
   readonly hasSweep: boolean
+  /** True if the sections set the flag that lets apply report changes. */
+  readonly setsWatched: boolean
 }
 
 interface SectionUse {
@@ -35,6 +37,7 @@ export function predictSections(payload: Uint8Array, from: number): PredictedSec
   const keys = new KeySet<string>()
   const attempts = new PendingAttempts()
   let hasSweep = false
+  let setsWatched = false
   for (let at = from; at < payload.length;) {
     const decoded = tryDecodeSection(payload, at)
     const use = decoded === null ? null : useOf(decoded.section)
@@ -42,9 +45,10 @@ export function predictSections(payload: Uint8Array, from: number): PredictedSec
     for (const key of use.keys) keys.add(keyName(key))
     if (use.session !== undefined) attempts.add(use.session.id, use.session.ackedUpTo, use.session.sequences)
     hasSweep ||= use.isSweep === true
+    setsWatched ||= decoded.section.kind === 'watched' && decoded.section.isWatched
     at = decoded.end
   }
-  return { keys, attempts, hasSweep }
+  return { keys, attempts, hasSweep, setsWatched }
 }
 
 /** Returns what the section may change of all that programs depend on, or null if the leader cannot list that. A new kind must be added to compile. */

@@ -4,6 +4,8 @@
 // No further program begins after 5 ms of work, 1 MiB of log or 4 MiB of rewritten values.
 import assert from 'node:assert/strict'
 import {
+  type LaneOutcome,
+  type LaneSharing,
   NO_LOOKUPS,
   type ProgramHost,
   type ProgramOutcome,
@@ -26,7 +28,7 @@ import {
 import { isExpired, isServed, keyName, type ProgramSessions, type ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
 import type { ClientProgram, ProgramCaller, ProgramOfBundle, ProgramRequest } from '../../base/requests.ts'
-import { timedStep } from '../../base/stopwatch.ts'
+import { timedStep, type WorkStopwatch } from '../../base/stopwatch.ts'
 import type { ProgramAdmission } from '../write-admission.ts'
 import { BundleProgress } from './bundle-progress.ts'
 import type { LoggedRun } from './coalesce.ts'
@@ -70,10 +72,13 @@ export interface ProgramBatchDeps {
   readonly state: ShardState
   /** All log entries after the applied index. Each leaves the array when it is applied. */
   readonly unapplied: readonly UnappliedEntry[]
-  readonly runner: Pick<ProgramRunner, 'run'>
+  readonly runner: Pick<ProgramRunner, 'run' | 'runLane'>
   readonly settings: ProgramSettings
   /** Called for each program that stores a value. */
   readonly admit: (writes: ProgramWrites) => ProgramAdmission
+  /** Returns true if the slot is within its quota after growing by this much. */
+  readonly hasRoom: (slot: number, bytes: number) => boolean
+  readonly sharingIn: (slot: number) => LaneSharing
 }
 
 export interface AdmittedRun extends LoggedRun {
@@ -87,8 +92,18 @@ export interface AdmittedRun extends LoggedRun {
 export interface ProgramRun {
   /** The last of these gets the answer. A refused program leaves no trace in the log. */
   readonly logged: readonly AdmittedRun[] | Rejection
-  /** One for each program that ran. */
+  /** One for each program or lane that ran. */
   readonly views: readonly ProgramView[]
+}
+
+/** A bundle that is running. */
+interface BundleRun {
+  readonly attempt: ProgramAttempt
+  readonly results: BundleProgress
+  readonly views: ProgramView[]
+  /** The size of its last logged program, without the replies. */
+  readonly lastBytes: number
+  readonly policy: MissPolicy
 }
 
 /** Each step yields the keys to fetch into `rows` before continuing, or an empty list if a program only paused. */
@@ -248,7 +263,10 @@ export class ProgramBatch {
     // If the session has no room for the reply, skip the program. The client retries after acknowledging earlier replies.
     if (!this.#sessions.mayStore(attempt, outcome.reply.length))
       return this.#withoutEffects(program, null, [view])
-    const admission = this.#admit(view.slot, changes, outcome)
+    const admission = this.#admit(
+      changes,
+      writesOf(view.slot, changes, outcome.reply.length, outcome.removesFirst),
+    )
     if (typeof admission === 'function') {
       view.lookups = outcome.lookups ?? NO_LOOKUPS
       return {
@@ -261,7 +279,7 @@ export class ProgramBatch {
   }
 
   /**
-   * Logs the effects of each program as those of a program without a session, so a bundle needs no kind of section of its own. A last
+   * Logs the effects of each program or lane as those of a program without a session, so a bundle needs no kind of section of its own. A last
    * logged program has the bundle's name and all the replies. The section applies whole or not at all, so no effect lacks its reply.
    */
   *#runBundle(
@@ -270,41 +288,81 @@ export class ProgramBatch {
     policy: MissPolicy,
   ): Steps<ProgramRun | null> {
     const { attempt, slot } = program
-    const results = new BundleProgress(bundle, this.#deps.state)
+    // After a wrong guess, the undone work does not count. The bundle then runs as far as before, but no further, so that the guesses end.
+    const reached = this.#reached.get(program)
+    const results = new BundleProgress(bundle, this.#deps.state, reached)
     const views: ProgramView[] = []
     const from = this.#logged.length
     const lastBytes = loggedProgramBytes(this.#loggedOf(attempt, slot, replied(noBytes), []))
     if (!this.#fits(lastBytes + results.replyBytes)) return null
-    // After a wrong guess, the undone work does not count. The bundle then runs as far as before, but no further, so that the guesses end.
-    const reached = this.#reached.get(program)
     const workMax = SLICE_WORK + (reached === undefined ? 0 : this.work)
-    const mayGoOn = (): boolean => this.work < workMax && this.#mayGrow && views.length !== reached
+    const mayGoOn = (): boolean => this.work < workMax && this.#mayGrow
+    const bundleRun = { attempt, results, views, lastBytes, policy }
+    let usesLanes = true
     for (let one = results.next(); one !== null; one = mayGoOn() ? results.next() : null) {
-      const view = this.#viewFor(one, one.caller, policy)
-      views.push(view)
-      const outcome = yield* this.#runBody(one, view)
-      const changes = yield* this.#changesOf(view, outcome, policy)
-      const logged = this.#loggedOf(null, one.slot, replied(noBytes), changes)
-      // A program that is too large for the bundle runs again alone, and learns there whether it exceeds a limit.
-      const replyBytes = results.replyBytes + outcome.reply.length
-      const fits =
-        view.exceeded === null &&
-        results.hasRoomFor(outcome.reply) &&
-        this.#fits(loggedProgramBytes(logged) + lastBytes + replyBytes) &&
-        this.#sessions.mayStore(attempt, replyBytes)
-      const admission = fits ? this.#admit(one.slot, changes, outcome) : null
-      if (typeof admission === 'function') {
-        if (changes.length > 0) this.#record({ logged, changes, release: admission, view })
-        view.lookups = outcome.lookups ?? NO_LOOKUPS
-        results.add(replied(outcome.reply), outcome.isComplete === true)
-      } else results.add(isFullQuota(admission) ? withoutReply(admission) : null, false)
+      const isLane = usesLanes && results.inLane(1) !== null
+      if (yield* this.#runNext(one, isLane, bundleRun)) continue
+      // The cause may be any program of the lane, and may last.
+      usesLanes = false
+      yield* this.#runNext(one, false, bundleRun)
     }
-    this.#reached.set(program, views.length)
+    this.#reached.set(program, results.count)
     const reply = results.encode()
     const hasRoom = this.#logged.length > from || this.#sessions.mayStore(attempt, reply.length)
     if (!hasRoom) for (const view of views) view.lookups = NO_LOOKUPS
     this.#withoutEffects(program, hasRoom ? replied(reply) : null, views)
     return { logged: this.#logged.slice(from), views }
+  }
+
+  /** Runs a program of a bundle, or the lane that begins with it. Returns false if the lane has left no trace, and its programs must run singly. */
+  *#runNext(first: ProgramOfBundle, isLane: boolean, bundle: BundleRun): Steps<boolean> {
+    const { attempt, results, views, lastBytes, policy } = bundle
+    const view = this.#viewFor(first, first.caller, policy)
+    const outcome = isLane
+      ? yield* this.#runLane(first, results, view)
+      : asLane(yield* this.#runBody(first, view))
+    if (outcome === null) return false
+    const changes = yield* this.#changesOf(view, outcome, policy)
+    const logged = this.#loggedOf(null, first.slot, replied(noBytes), changes)
+    // A program that is too large for the bundle runs again alone, and learns there whether it exceeds a limit.
+    const addedBytes = outcome.results.reduce((sum, { reply }) => sum + reply.length, 0)
+    const replyBytes = results.replyBytes + addedBytes
+    const fits =
+      view.exceeded === null &&
+      results.hasRoomFor(addedBytes) &&
+      this.#fits(loggedProgramBytes(logged) + lastBytes + replyBytes) &&
+      this.#sessions.mayStore(attempt, replyBytes)
+    const writes = writesOf(first.slot, changes, addedBytes, outcome.removesFirst)
+    const isShared = outcome.results.length > 1
+    // A program that frees space may exceed a quota, but must not take the others of its lane along.
+    if (isShared && !this.#deps.hasRoom(first.slot, Math.max(0, writes.pinnedBytes))) return false
+    const admission = fits ? this.#admit(changes, writes) : null
+    if (typeof admission === 'function') {
+      if (changes.length > 0) this.#record({ logged, changes, release: admission, view })
+      view.lookups = outcome.lookups ?? NO_LOOKUPS
+      for (const { reply, isComplete } of outcome.results) results.add(replied(reply), isComplete)
+    } else if (isShared) return false
+    else results.add(isFullQuota(admission) ? withoutReply(admission) : null, false)
+    views.push(view)
+    return true
+  }
+
+  *#runLane(
+    { slot, stopwatch }: ProgramOfBundle,
+    results: BundleProgress,
+    view: ProgramView,
+  ): Steps<LaneOutcome | null> {
+    const { runner, sharingIn } = this.#deps
+    let offset = 0
+    const run = runner.runLane(() => results.inLane(offset++)?.body ?? null, sharingIn(slot), view)
+    const earlierUs = stopwatch?.us ?? 0
+    const outcome = yield* this.#drive(run, stopwatch, view)
+    if (typeof outcome === 'number') {
+      this.work += outcome
+      return null
+    }
+    if (stopwatch !== undefined) results.divideTime(stopwatch, stopwatch.us - earlierUs, outcome)
+    return outcome
   }
 
   #viewFor(program: { readonly slot: number }, caller: ProgramCaller, policy: MissPolicy): ProgramView {
@@ -315,7 +373,11 @@ export class ProgramBatch {
     return view
   }
 
-  *#changesOf(view: ProgramView, outcome: ProgramOutcome, policy: MissPolicy): Steps<KeyChange[]> {
+  *#changesOf(
+    view: ProgramView,
+    outcome: Pick<ProgramOutcome, 'effects' | 'work'>,
+    policy: MissPolicy,
+  ): Steps<KeyChange[]> {
     this.work += outcome.work
     // Looking up and encoding many effects takes as long as the command that made them, so it gets a turn of its own.
     if (outcome.effects.length > KEYS_PER_SLICE) yield []
@@ -323,13 +385,24 @@ export class ProgramBatch {
   }
 
   *#runBody({ body, stopwatch }: ClientProgram, view: ProgramView): Steps<ProgramOutcome> {
-    const run: Iterator<void, ProgramOutcome> = this.#deps.runner.run(body, view)
+    const outcome = yield* this.#drive(this.#deps.runner.run(body, view), stopwatch, view)
+    return typeof outcome === 'number'
+      ? { reply: noBytes, effects: [], removesFirst: false, work: outcome }
+      : outcome
+  }
+
+  /** Returns only the work of a run that has exceeded a limit of its view. */
+  *#drive<Outcome>(
+    run: Iterator<void, Outcome>,
+    stopwatch: WorkStopwatch | undefined,
+    view: ProgramView,
+  ): Steps<Outcome | number> {
     try {
       for (let work = SLICE_WORK; ;) {
         const step = timedStep(run, stopwatch)
         if (step.done === true) return step.value
         // The outcome would be discarded, so the rest of the run would only hold the shard's writes.
-        if (view.exceeded !== null) return { reply: noBytes, effects: [], removesFirst: false, work }
+        if (view.exceeded !== null) return work
         if (view.awaited.length > 0) this.#waits += 1
         else work += SLICE_WORK
         yield view.awaited.splice(0)
@@ -370,10 +443,10 @@ export class ProgramBatch {
     return this.#bytes + bytes <= limits.sectionBytes
   }
 
-  #admit(slot: number, changes: readonly KeyChange[], outcome: ProgramOutcome): ProgramAdmission {
+  #admit(changes: readonly KeyChange[], writes: ProgramWrites): ProgramAdmission {
     // The growth of a void run is wrong, and could start an eviction.
     if (changes.length === 0 || this.rows.conflictIndex > 0) return nothingReserved
-    const admission = this.#deps.admit(writesOf(slot, changes, outcome))
+    const admission = this.#deps.admit(writes)
     // A quota counts what unapplied entries add, but not what they free. This refusal is final, so only applied state may decide it.
     if (isFullQuota(admission)) this.rows.conflictIndex = this.#deps.unapplied.at(-1)?.index ?? 0
     return admission
@@ -416,6 +489,21 @@ export class ProgramBatch {
 
 const replied = (reply: Uint8Array): ProgramResult => ({ type: 'program', status: 'replied', reply })
 
+const asLane = ({
+  reply,
+  isComplete = false,
+  effects,
+  removesFirst,
+  work,
+  lookups = NO_LOOKUPS,
+}: ProgramOutcome): LaneOutcome => ({
+  results: [{ reply, isComplete, work }],
+  effects,
+  removesFirst,
+  work,
+  lookups,
+})
+
 const isFullQuota = (admission: ProgramAdmission | null): admission is 'pinnedFull' | 'databaseFull' =>
   admission === 'pinnedFull' || admission === 'databaseFull'
 
@@ -429,7 +517,7 @@ function excessOf({ exceeded }: ProgramView, logged: LoggedProgram): ProgramResu
 }
 
 /** Waits for the keys that the run has written without reading them. A wrong guess of their sizes would repeat the whole run. */
-function* awaitChanges(view: ProgramView, outcome: ProgramOutcome): Steps<KeyChange[]> {
+function* awaitChanges(view: ProgramView, outcome: Pick<ProgramOutcome, 'effects'>): Steps<KeyChange[]> {
   const waits = view.waits ?? assert.fail('the view does not wait')
   for (;;) {
     waits.beginCommand()

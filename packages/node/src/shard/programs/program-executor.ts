@@ -16,7 +16,7 @@ interface ReadTask extends WaitingRead {
 }
 
 export class ProgramExecutor {
-  readonly runner: Pick<ProgramRunner, 'run'>
+  readonly runner: Pick<ProgramRunner, 'run' | 'runLane'>
   readonly #turn: Pick<Turn, 'budget' | 'isStopped'>
   readonly #acceptPriority: Runtime['acceptPriority']
   readonly #deferred = new Set<ProgramTask>()
@@ -27,7 +27,7 @@ export class ProgramExecutor {
   constructor(
     turn: Pick<Turn, 'budget' | 'isStopped'>,
     acceptPriority?: Runtime['acceptPriority'],
-    runner: Pick<ProgramRunner, 'run'> = new ProgramRunner(),
+    runner: Pick<ProgramRunner, 'run' | 'runLane'> = new ProgramRunner(),
   ) {
     this.#turn = turn
     this.#acceptPriority = acceptPriority

@@ -1,5 +1,4 @@
 // Computes how a program's effects change the size of its shard, so that the leader can admit or refuse the program.
-import type { ProgramOutcome } from '@quorate/redis-commands'
 import {
   decodeCollectionHeader,
   type Effect,
@@ -68,9 +67,10 @@ export const entryBytes = (key: Uint8Array, entry: Pick<ProgramEntry, 'value'> |
 export function writesOf(
   slot: number,
   changes: readonly KeyChange[],
-  { reply, removesFirst }: Pick<ProgramOutcome, 'reply' | 'removesFirst'>,
+  replyBytes: number,
+  removesFirst: boolean,
 ): ProgramWrites {
-  let [bytes, pinnedBytes, writtenBytes] = [0, 0, reply.length]
+  let [bytes, pinnedBytes, writtenBytes] = [0, 0, replyBytes]
   for (const { effect, before, after } of changes) {
     const [removed, added] = [entryBytes(effect.key, before), entryBytes(effect.key, after)]
     bytes += added - removed

@@ -1,5 +1,6 @@
 // Queues a leader's writing programs, drives each batch, and proposes its effects (docs/internals/programs.md, "A batch").
 import assert from 'node:assert/strict'
+import type { LaneSharing } from '@quorate/redis-commands'
 import { encodeSection, limits } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { ShardState } from '@quorate/state-machine'
@@ -9,6 +10,7 @@ import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ProgramAdmission, WriteAdmission } from '../write-admission.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
+import type { ShardWatch } from '../watch/shard-watch.ts'
 import type { BlockedReads } from './blocked-reads.ts'
 import { coalesce } from './coalesce.ts'
 import { fetchRows } from '../fetch-rows.ts'
@@ -34,6 +36,8 @@ const OVERHEAD_BYTES = 1_024
 const YIELD_MS = 1
 /** On a full disk, a program that begins with a removal may still grow by this much, so that workers can take and finish jobs. */
 const MOVE_GROWTH_MAX = 4_096
+/** The programs of a lane, apart from its last, grow by less than this (2 MiB): 256 KiB of values, an edited row, and their keys. */
+const LANE_GROWTH_MAX = 2_097_152
 
 export interface ProgramQueueDeps {
   readonly host: Pick<
@@ -43,7 +47,8 @@ export interface ProgramQueueDeps {
   readonly replica: Replica<ShardState>
   readonly executor: ProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
-  readonly admission: Pick<WriteAdmission, 'admitProgram'>
+  readonly admission: Pick<WriteAdmission, 'admitProgram' | 'hasRoom'>
+  readonly watch: Pick<ShardWatch, 'wantsChanges'>
   readonly blocked: BlockedReads
   readonly settings: () => ProgramSettings
 }
@@ -209,6 +214,8 @@ export class ProgramQueue {
       runner: executor.runner,
       settings: this.#deps.settings(),
       admit: this.#admit,
+      hasRoom: (slot: number, bytes: number): boolean => this.#deps.admission.hasRoom(slot, bytes),
+      sharingIn: this.#sharingIn,
     }
     const batch = new ProgramBatch(deps, programs, stamp)
     this.#running = {
@@ -224,9 +231,22 @@ export class ProgramQueue {
     return this.#advance(this.#running)
   }
 
+  /** Watchers must see each program's changes, and near a limit each program must be admitted by itself. */
+  readonly #sharingIn = (slot: number): LaneSharing => {
+    const { watch, admission } = this.#deps
+    const isWatched =
+      watch.wantsChanges || this.#unapplied.entries.some(({ sections }) => sections.setsWatched)
+    return isWatched || this.#isDiskFull || !admission.hasRoom(slot, LANE_GROWTH_MAX) ? 'additions' : 'all'
+  }
+
+  get #isDiskFull(): boolean {
+    const { host, replica } = this.#deps
+    return host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)
+  }
+
   readonly #admit = (writes: ProgramWrites): ProgramAdmission => {
     const { host, replica, admission } = this.#deps
-    if (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)) {
+    if (this.#isDiskFull) {
       const refusal = this.#refusalOnFullDisk(writes)
       if (refusal !== null)
         return refusal === 'DISK_FULL' ? host.eligibility.refusalForSpace(replica) : refusal
@@ -312,7 +332,8 @@ export class ProgramQueue {
     const accepted: AdmittedRun[] = []
     const requesters = new Map<number, Requester>()
     let reportsVersions = false
-    for (const [at, { attempt, requester }] of this.#take(runs.length).entries()) {
+    const taken = this.#take(runs.length)
+    for (const [at, { attempt, requester }] of taken.entries()) {
       const { logged, views } = runs[at] ?? assert.fail('a program has no run')
       if (typeof logged === 'string') requester.refused(logged)
       else if (isEmpty) requester.answers([])
@@ -341,7 +362,14 @@ export class ProgramQueue {
       const requester = reportsVersions ? withVersions(combined, accepted, replica.state) : combined
       const { group } = replica
       const section = encodeSection({ kind: 'effects', group, base, programs })
-      host.observer?.proposed({ group, term: replica.raft.currentTerm, appliedAtStart, section, runs })
+      host.observer?.proposed({
+        group,
+        term: replica.raft.currentTerm,
+        appliedAtStart,
+        section,
+        runs,
+        bodies: taken.map((one) => (one.attempt === null ? null : one.request.body)),
+      })
       this.#unapplied.proposed(base, { effects: batch.effects, requester, sectionBytes: section.length })
       replica.proposals.prepend({
         bytes: section,

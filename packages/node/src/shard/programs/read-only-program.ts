@@ -138,7 +138,7 @@ export class ReadOnlyProgram {
     for (let one = results.next(); one !== null; one = work < SLICE_WORK ? results.next() : null) {
       const run = this.#runOne(one, source)
       // This reply is not stored, so it may be as long as that of a single program. A result that is left out costs a second run.
-      const fits = results.hasRoomFor(run.result.reply, programLimits.replyBytes)
+      const fits = results.hasRoomFor(run.result.reply.length, programLimits.replyBytes)
       results.add(fits ? run.result : null, fits && run.isComplete)
       if (!fits) for (const view of run.views) view.lookups = NO_LOOKUPS
       views.push(...run.views)

@@ -9,7 +9,6 @@ import type { Replica } from '../../replication/group/replica.ts'
 import { byteLimitOf } from '../byte-limit.ts'
 import type { QuotaId } from '../database-quotas.ts'
 import type { ShardEviction } from '../shard-eviction.ts'
-import type { WriteAdmission } from '../write-admission.ts'
 import type { ReadCallbacks } from '../execute-read.ts'
 import { allSlots, type MovingShard } from '../moving-shard.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
@@ -35,7 +34,8 @@ export interface ShardProgramsDeps {
   readonly fetches: ReadLimiter
   readonly large: LargeProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
-  readonly admission: Pick<WriteAdmission, 'admitProgram'>
+  readonly admission: ProgramQueueDeps['admission']
+  readonly watch: ProgramQueueDeps['watch']
   readonly eviction: Pick<ShardEviction, 'maybeEvict'>
   readonly moving: Pick<MovingShard, 'versions' | 'entries' | 'leads'>
 }

@@ -1,22 +1,12 @@
 // Bundles in a batch, against a real state machine (docs/internals/programs.md, "Bundles").
-import {
-  bundleLimits,
-  decodeBundleReply,
-  encodeSection,
-  limits,
-  type Section,
-  slotOf,
-} from '@quorate/protocol'
-import { createShardState, keyName } from '@quorate/state-machine'
+import { bundleLimits, limits, slotOf } from '@quorate/protocol'
+import { keyName } from '@quorate/state-machine'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { coalesce } from '../../../src/shard/programs/coalesce.ts'
-import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 import { SLICE_WORK } from '../../../src/shard/programs/program-executor.ts'
+import { BatchShard, group } from '../../support/batch-shard.ts'
 import { bytes, increment, type Part, put, read } from '../../support/program-world.ts'
 
-const group = 1
-const never = 2 ** 50
 /** The shard serves only the slots of these hash tags. The last two refuse a program that grows them by `GROWTH_MAX`. */
 const TAGS = ['{a}', '{quota}', '{disk}']
 const GROWTH_MAX = 100_000
@@ -31,6 +21,8 @@ const runner = {
     for (let left = yields; left > 0; left -= 1) yield
     return { effects: [], removesFirst: false, work: 1, isComplete: true, ...rest, reply: bytes(reply) }
   },
+  // These programs are functions, which no lane can hold. `lanes.test.ts` has real ones.
+  runLane: () => ({ next: () => ({ done: true, value: 0 }) }),
 }
 
 /** Shows a long reply by its start and its length. */
@@ -40,101 +32,18 @@ function textOf({ status, reply }): string {
   return reply.length > 12 ? `${start}+${reply.length}` : start
 }
 
-class Shard {
-  readonly state = createShardState(group)
-  /** The reservations that have not been released. */
-  reserved = 0
-  fetches = 0
-  /** If true, a batch finds no row in memory until it has fetched the row. */
-  isCold = false
-  #sequence = 0
-
+class Shard extends BatchShard {
   constructor() {
-    const slots = new Uint8Array(2_048)
-    for (const slot of TAGS.map((tag) => slotOf(bytes(tag)))) slots[slot >> 3] |= 1 << (slot & 7)
-    this.#apply({ kind: 'found', group, epoch: 1, slots }, { kind: 'openSession', group, notAfter: never })
-  }
-
-  /** An array is a bundle. Unless `attempt` says otherwise, the batch acknowledges all earlier replies. */
-  begin(requests: readonly (Part | Part[])[], attempt = {}) {
-    const { state } = this
-    const usual = {
-      session: { group, version: 1 },
-      ackedUpTo: this.#sequence,
-      notAfter: never,
-      settles: false,
-    }
-    const programOf = ({ key, program, ...flags }: Part) => ({
-      slot: slotOf(bytes(key)),
-      body: program,
-      ...flags,
-    })
-    const programs = requests.map((one) => ({
-      slot: programOf([one].flat()[0]).slot,
-      request: Array.isArray(one) ? { bundle: one.map(programOf) } : programOf(one),
-      attempt: { ...usual, sequence: (this.#sequence += 1), ...attempt },
-    }))
-    const [rows, fetched] = [state.programRows(), new Set<string>()]
-    const absent = new Set<string>()
-    const seen = {
-      clock: state.clock,
-      slotOwner: (slot) => state.slotOwner(slot),
-      programSessions: (...given) => state.programSessions(...given),
-      programRows: () => ({
-        fetchedBytes: 0,
-        read: (key, name) => (this.isCold && !fetched.has(name) ? undefined : rows.read(key, name)),
-        isAbsent: (name) => absent.has(name),
-      }),
-    }
-    const batch = new ProgramBatch(
-      { state: seen, unapplied: [], runner, settings: {}, admit: this.#admit },
-      programs,
-      1,
-    )
-    const fetch = (key: Uint8Array): void => {
-      this.fetches += 1
-      fetched.add(keyName(key))
-      if (rows.read(key, keyName(key)) === null) absent.add(keyName(key))
-    }
-    return { batch, fetch }
-  }
-
-  /** Runs and applies one batch. Returns the outcome of each request that the batch has come to, which is an array for a bundle. */
-  run(requests: readonly (Part | Part[])[], attempt = {}) {
-    const { batch, fetch } = this.begin(requests, attempt)
-    for (const keys of batch.run()) for (const key of keys) fetch(key)
-    const accepted = batch.runs.flatMap(({ logged }) => (typeof logged === 'string' ? [] : logged))
-    const section = {
-      kind: 'effects',
-      group,
-      base: this.state.appliedIndex,
-      programs: coalesce(accepted),
-    }
-    const answers = accepted.length === 0 ? [] : this.#apply(section)[0]
-    for (const { release } of accepted) release()
-    return batch.runs.map(({ logged }, at) => {
-      if (typeof logged === 'string') return logged
-      const { code, result } = answers[accepted.indexOf(logged.at(-1))]
-      if (code !== undefined || !Array.isArray(requests[at])) return code ?? textOf(result)
-      return decodeBundleReply(result.reply).map((one) => one && textOf(one))
+    super(TAGS, {
+      runner,
+      textOf,
+      refusalOf: ({ slot, bytes: growth }) => (growth > GROWTH_MAX ? refusals.get(slot) : undefined),
     })
   }
 
   value(key: string): string {
     const value = this.state.programRows().read(bytes(key), keyName(bytes(key)))?.value
     return value === undefined ? '' : textOf({ status: 'replied', reply: value.bytes })
-  }
-
-  readonly #admit = ({ slot, bytes: growth }) => {
-    if (growth > GROWTH_MAX && refusals.has(slot)) return refusals.get(slot)
-    this.reserved += 1
-    return () => void (this.reserved -= 1)
-  }
-
-  #apply(...sections: Section[]) {
-    const payload = new Uint8Array(Buffer.concat(sections.map(encodeSection)))
-    const entry = { index: this.state.appliedIndex + 1, term: 1, type: 'commands', stamp: 1, payload }
-    return this.state.apply(entry, [], true, true)
   }
 }
 

@@ -1,7 +1,8 @@
 // Programs that count as deletions on a full disk (docs/internals/storage.md, "Deletions on a full disk").
 import { type ClientReply, encodeStoredReplyRequest } from '@quorate/protocol'
 import type { StateStore } from '@quorate/storage'
-import { expect, it, vi } from 'vitest'
+import { ProgramRunner } from '@quorate/redis-commands'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { type Machine, STATE } from '../../support/machine.ts'
 import { bytes, outcomeOf, ProgramWorld, put, read, type TestProgram } from '../../support/program-world.ts'
 
@@ -123,6 +124,14 @@ it('large pops drain a queue that has filled both its shard and the disks', asyn
   const world = await startFull(2.9 * MIB, 1.01 * jobs.length * JOB.length)
   for (const key of jobs) expect((await takeLarge(world, pop(key))).replace(JOB, 'the job')).toBe('the job')
   expect([world.shard.evictions, halted(world)]).toEqual([0, []])
+})
+
+it('on full disks, a lane holds only additions, so that no deletion pays for the write of another program', async () => {
+  const world = await startFull(2.9 * MIB)
+  const runLane = vi.spyOn(ProgramRunner.prototype, 'runLane')
+  onTestFinished(() => runLane.mockRestore())
+  await world.wait(world.bundle([1, 2].map(() => ({ key: 'n', program: () => ({}) }))))
+  expect(runLane.mock.calls.map(([, sharing]) => sharing)).toEqual(['additions'])
 })
 
 it('moves of all jobs to another key halt no node on full disks', async () => {

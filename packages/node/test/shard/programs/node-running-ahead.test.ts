@@ -1,7 +1,10 @@
 // Batches that run ahead of the previous commit, in clusters of real nodes (docs/internals/programs.md, "Running ahead").
-import { limits } from '@quorate/protocol'
+import { encodeSection, limits } from '@quorate/protocol'
+import { ProgramRunner } from '@quorate/redis-commands'
 import { IN_FLIGHT_MAX } from '@quorate/runtime'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { noopRequester } from '../../../src/base/requests.ts'
+import { Replica } from '../../../src/replication/group/replica.ts'
 import { bytes, increment, ProgramWorld, put, read } from '../../support/program-world.ts'
 import { codeOf } from '../../support/test-client.ts'
 
@@ -40,6 +43,23 @@ it('programs on one key run while the earlier ones are not committed, and reads 
     world.native.relaxed({ consistency: 'lease' }, 'n').then(({ answers }) => answers[0].result.type)
   const outcomes = await uncommitted(world, [next, next, next, stale], () => expect(world.runs).toBe(3))
   expect(outcomes).toEqual(['1', '2', '3', 'absent'])
+})
+
+it('lanes hold only additions from the moment at which the log asks for reports of changes', async () => {
+  const world = await ProgramWorld.start()
+  const runLane = vi.spyOn(ProgramRunner.prototype, 'runLane')
+  const proposeAll = vi.spyOn(Replica.prototype, 'proposeAll')
+  onTestFinished(() => [runLane, proposeAll].forEach((spy) => spy.mockRestore()))
+  const bundle = () => world.bundle([1, 2].map(() => ({ key: 'n', program: increment('n') })))
+  const watch = async () => {
+    const replica = proposeAll.mock.contexts.at(-1)
+    const section = encodeSection({ kind: 'watched', group: replica.group, isWatched: true })
+    replica.proposals.enqueue({ bytes: section, requester: noopRequester, needsOwnEntry: true })
+    replica.proposeAll()
+  }
+  await uncommitted(world, [bundle, watch, bundle], () => expect(runLane).toHaveBeenCalledTimes(2))
+  await world.wait(bundle())
+  expect(runLane.mock.calls.map(([, sharing]) => sharing)).toEqual(['all', 'additions', 'additions'])
 })
 
 it('the pacer delays a stream of programs, and wakes the last one without a commit', async () => {

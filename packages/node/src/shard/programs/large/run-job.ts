@@ -121,7 +121,7 @@ export class JobRun {
     const { reply, lookups = NO_LOOKUPS } = outcome
     if (reply.length > limits.replyBytes) return this.#tooLarge('reply_bytes', reply.length)
     if (changes.length === 0) return { type: 'unchanged', result: replied(reply), lookups }
-    const { shrinks, ...writes } = writesOf(slot, changes, outcome)
+    const { shrinks, ...writes } = writesOf(slot, changes, outcome.reply.length, outcome.removesFirst)
     if (writes.bytes - (isPinnedDatabaseSlot(slot) ? writes.pinnedBytes : 0) > collectionBytesMax)
       return { type: 'unchanged', result: replied(shardTooSmall(collectionBytesMax)) }
     const { rows, stored, result } =

@@ -1,0 +1,270 @@
+// Lanes of real Redis commands in a batch, against a real state machine (docs/internals/programs.md, "Lanes").
+import { slotOf } from '@quorate/protocol'
+import {
+  decodeProgramReply,
+  encodeProgram,
+  ErrorReply,
+  ProgramRunner,
+  storedKey,
+} from '@quorate/redis-commands'
+import * as fc from 'fast-check'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { Draft } from '../../../../redis-commands/src/draft.ts'
+import { WorkStopwatch } from '../../../src/base/stopwatch.ts'
+import { BatchShard } from '../../support/batch-shard.ts'
+
+const runner = new ProgramRunner()
+const settings = { random: () => 0.5, pageBytes: 128, collectionBytesMax: Infinity }
+const caller = {
+  may: (_, key) => !Buffer.from(key).includes('secret'),
+  receivers: ({ channel }) => Number(channel.length > 3),
+}
+
+function shown(reply) {
+  if (Buffer.isBuffer(reply)) return reply.toString()
+  if (reply instanceof ErrorReply) return `-${reply.text.split(' ')[0]}`
+  return Array.isArray(reply) ? reply.map(shown) : reply
+}
+
+function textOf({ status, reply }) {
+  if (status !== 'replied') return status
+  const decoded = decodeProgramReply(reply)
+  if (decoded.type !== 'ran') return decoded.type
+  return [
+    ...decoded.replies.map(shown),
+    ...decoded.messages.map(({ commandIndex }) => `message ${commandIndex}`),
+  ]
+}
+
+/** Commands are separated by `; `, and `~` stands for a space within an argument. */
+function part(
+  text: string,
+  { followsPrevious = false, isSkipped = false, stopwatch = undefined, ...body } = {},
+) {
+  const commands = text.split('; ').map((line) => ({
+    database: 0,
+    argv: line.split(' ').map((word) => Buffer.from(word.replaceAll('~', ' ').replace(/^@/, '{t}'))),
+  }))
+  const program = encodeProgram({ commands, mayChangeSlot: true, hasMainThreadBudget: true, ...body })
+  return { key: '{t}', program, caller, followsPrevious, isSkipped, stopwatch }
+}
+
+const newShard = (refusalOf = (_) => undefined) =>
+  new BatchShard(['{t}', '{u}'], { runner, settings, textOf, refusalOf })
+const lanesOf = (shard: BatchShard): number => shard.runs[0].views.length
+const script = (source: string, key = '@s'): string => `eval ${source.replaceAll(' ', '~')} 1 ${key}`
+const entryOf = (shard: BatchShard, name: string) => {
+  const key = storedKey(0, Buffer.from(`{t}${name}`))
+  return shard.state.programRows().read(key, key.toString('latin1'))
+}
+
+const key = fc.constantFrom('@s', '@h', '@z', '@z', '@l', '@secret')
+const member = fc.nat(40).map((number) => `member-${number}`)
+const templates = [
+  'zadd @z 1 M',
+  'zadd @z 2 M 3 other',
+  'zadd K 2 M',
+  'zadd @z nan M',
+  'zincrby @z 1 M',
+  'hset @h M M',
+  'hincrby @h M 1',
+  'rpush @l M',
+  'lpop K',
+  'zpopmin @z',
+  'del K',
+  'pexpire K 5000',
+  'set K M',
+  'set @s 1 nx px 9000',
+  'incr K',
+  'append K M',
+  'exists K',
+  script("return redis.call('incr', KEYS[1]) + math.random(1000)"),
+  script("redis.call('del', KEYS[1]) error('M')", 'K'),
+  script("redis.call('set', KEYS[1], 2) return redis.call('publish', 'c', 'M')"),
+  script("return redis.call('publish', 'heard', 'M')"),
+  "eval return~redis.call('get','{elsewhere}') 0",
+  'evalsha 0000000000000000000000000000000000000000 0',
+]
+const command = fc
+  .tuple(fc.oneof(fc.constantFrom(...templates), fc.constantFrom(...templates.slice(0, 2))), key, member)
+  .map(([template, name, value]) => template.replaceAll(/\bK\b/g, name).replaceAll(/\bM\b/g, value))
+const programs = fc.array(
+  fc.record({
+    text: fc.oneof(
+      { weight: 6, arbitrary: command },
+      {
+        weight: 1,
+        arbitrary: fc.array(command, { minLength: 2, maxLength: 4 }).map((all) => all.join('; ')),
+      },
+    ),
+    seed: fc.nat(1_000),
+    isTransaction: fc.nat(9).map((number) => number === 5),
+  }),
+  { minLength: 20, maxLength: 80 },
+)
+const READ_ALL = ['s', 'h', 'z', 'l']
+  .flatMap((name) =>
+    [
+      'get @N',
+      'hlen @N',
+      'hmget @N member-1 member-2',
+      'zrange @N 0 -1',
+      'zscore @N member-1',
+      'lrange @N 0 -1',
+      'pttl @N',
+    ].map((one) => one.replace('N', name)),
+  )
+  .join('; ')
+
+it('lanes give the replies and leave the data of their programs run singly', async () => {
+  const seen = { shared: 0, fetches: 0 }
+  const property = fc.property(
+    programs,
+    fc.constantFrom('all', 'additions'),
+    fc.boolean(),
+    (given, sharing, isCold) => {
+      const [shared, single] = [Object.assign(newShard(), { sharing, isCold }), newShard()]
+      const waiting = given.map(({ text, ...body }) => part(text, body))
+      while (waiting.length > 0) {
+        const [results] = shared.run([waiting.slice(0, 30)])
+        seen.shared += results.length - lanesOf(shared)
+        expect(results).toEqual(waiting.splice(0, results.length).flatMap((one) => single.run([one])))
+        expect(shared.run([part(READ_ALL)])).toEqual(single.run([part(READ_ALL)]))
+        expect(entryOf(shared, 's')?.pinned).toBe(entryOf(single, 's')?.pinned)
+      }
+      expect(shared.reserved).toBe(0)
+      seen.fetches += shared.fetches
+    },
+  )
+  await fc.assert(property, { numRuns: 60 })
+  expect(Math.min(seen.shared, seen.fetches)).toBeGreaterThan(100)
+})
+
+it('the small writes of a bundle share one draft, and a transaction has its own', () => {
+  const shard = newShard()
+  const bundle = [
+    part('hset @h a 1'),
+    part('incr @s'),
+    part('incr @s', { isTransaction: true }),
+    part('del @h'),
+    part('incr @s'),
+  ]
+  expect([shard.run([bundle]), lanesOf(shard)]).toEqual([[[[1], [1], [2], [1], [3]]], 3])
+})
+
+it("a program that watches a key sees an earlier program's change of it, and each slot has its own lane", () => {
+  const shard = newShard()
+  const watching = part('incr @n', { watched: [{ key: Buffer.from('{t}s'), version: 0 }] })
+  const elsewhere = { ...part('incr {u}n'), key: '{u}' }
+  expect(shard.run([[part('incr @s'), watching, part('incr @s'), elsewhere]])).toEqual([
+    [[1], 'watchFailed', [2], [1]],
+  ])
+})
+
+it('where each change counts, only additions to one collection share a draft', () => {
+  const shard = Object.assign(newShard(), { sharing: 'additions' })
+  shard.run([
+    ['rpush @l a', 'lpush @l b', 'rpush @m a', 'del @m', 'rpush @m b', 'lpop @m'].map((text) => part(text)),
+  ])
+  const effects = shard.runs[0].logged.flatMap(({ logged }) => logged.effects)
+  expect(effects.map(({ op, key: name }) => `${op} ${Buffer.from(name).toString().at(-1)}`)).toEqual([
+    'put l',
+    'put m',
+    'delete m',
+    'put m',
+    'delete m',
+  ])
+})
+
+it('a skipped program ends a lane, and an incomplete one holds back the program that follows it', () => {
+  const shard = newShard()
+  const publishes = part(script("return redis.call('publish', 'heard', 'm')"))
+  const bundle = [
+    part('incr @s'),
+    part('incr @s', { isSkipped: true }),
+    part('incr @s'),
+    publishes,
+    part('incr @s', { followsPrevious: true }),
+    part('incr @s'),
+  ]
+  expect(shard.run([bundle])).toEqual([[[1], null, [2], [1, 'message 0'], null, [3]]])
+})
+
+it('the programs of a lane that is not admitted run singly', () => {
+  const shard = newShard(({ bytes }) => (bytes > 1_000 ? 'databaseFull' : undefined))
+  const bundle = [part('incr @n'), part(`set @large ${'x'.repeat(2_000)}`), part('incr @n')]
+  expect(shard.run([bundle])).toEqual([[[1], 'databaseFull', [2]]])
+  expect([entryOf(shard, 'large'), shard.reserved]).toEqual([null, 0])
+})
+
+it('beyond a quota, a leading deletion takes no addition along', () => {
+  let isFull = false
+  const shard = newShard(({ bytes, removesFirst }) =>
+    isFull && bytes > 0 && !removesFirst ? 'databaseFull' : undefined,
+  )
+  shard.run([part(`set @s ${'x'.repeat(500)}`)])
+  isFull = true
+  shard.roomBytes = -1_000
+  expect(shard.run([[part('del @s'), part('rpush @l a')]])).toEqual([[[1], 'databaseFull']])
+})
+
+it('only the addition whose error has ended a shared pass fails', () => {
+  const bundle = ['zadd @z 1 a', 'zadd @z 1x b', 'zadd @z 2 a', 'zadd @z 3 c'].map((text) => part(text))
+  expect(newShard().run([bundle])).toEqual([[[1], ['-ERR'], [0], [1]]])
+})
+
+it('additions whose shared pass has failed at its end are applied once', () => {
+  const shard = newShard()
+  const { put } = Draft.prototype
+  const spy = vi.spyOn(Draft.prototype, 'put').mockImplementationOnce(function (...given) {
+    put.apply(this, given)
+    throw new Error('a limit')
+  })
+  onTestFinished(() => spy.mockRestore())
+  expect(shard.run([[part('rpush @l a'), part('rpush @l b')]])).toEqual([[[1], [2]]])
+  expect(spy).toHaveBeenCalledTimes(3)
+})
+
+it('a program that exceeds a limit leaves no write in its lane, and the earlier programs keep theirs', () => {
+  const shard = newShard()
+  const tooLong = part(`incr @n; ${script("return string.rep('x', 3200000)")}`)
+  expect(shard.run([[part('incr @n'), tooLong]])).toEqual([[[1], 'tooLarge']])
+  expect(shard.run([part('get @n')])).toEqual([['1']])
+})
+
+it('each script of a lane has its whole limit of work', () => {
+  const counting = part(script('local n = 0 while true do n = n + 1 redis.call("set", KEYS[1], n) end'))
+  const earlier = part(script('for i = 1, 100 do redis.call("get", KEYS[1]) end'))
+  const workOf = (bundle) => {
+    const run = runner.runLane(() => bundle.shift()?.program ?? null, 'all', {
+      ...settings,
+      now: 1,
+      slot: slotOf(Buffer.from('{t}')),
+      read: () => null,
+      ...caller,
+    })
+    for (let step = run.next(); ; step = run.next()) if (step.done) return step.value.results.at(-1).work
+  }
+  expect(workOf([counting]) - workOf([earlier, counting])).toBeLessThan(workOf([earlier]) / 10)
+})
+
+it('a lock that one program has taken stays pinned when the next one counts on it', () => {
+  const shard = newShard()
+  shard.run([[part('set @s 1 nx px 9000'), part('incr @s')]])
+  expect(entryOf(shard, 's').pinned).toBe(true)
+})
+
+it("the time of a lane is divided by its programs' work", () => {
+  let now = 0
+  const charged: number[] = []
+  const stopwatches = [0, 1].map(
+    () => new WorkStopwatch({ now: () => (now += 1) }, { charge: (us) => charged.push(us) }),
+  )
+  const slow = script('for i = 1, 300 do redis.call("get", KEYS[1]) end')
+  newShard().run([
+    [part('incr @n', { stopwatch: stopwatches[0] }), part(slow, { stopwatch: stopwatches[1] })],
+  ])
+  expect(charged).toEqual([1_000])
+  expect(stopwatches[0].us + stopwatches[1].us).toBeCloseTo(1_000)
+  expect(stopwatches[1].us).toBeGreaterThan(900)
+})

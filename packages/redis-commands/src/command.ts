@@ -38,9 +38,9 @@ type Counts = readonly [min: number, max: number]
 export interface CommandSpec {
   readonly arguments: Counts
   /** The numbers of arguments for subcommands, by their lower-case names. The subcommand counts as an argument. */
-  readonly subcommands?: Readonly<Record<string, Counts>>
+  readonly subcommands?: Readonly<Record<string, Counts>> | undefined
   /** For a single-key command, the index of the key. */
-  readonly keyAt?: number
+  readonly keyAt?: number | undefined
   /** For a multi-key command, which arguments are keys. A function must accept any arguments. */
   readonly keys?:
     | 'all'
@@ -49,7 +49,8 @@ export interface CommandSpec {
     | 'every second'
     | 'first two'
     | KeySelector
-  readonly isReadOnly?: true
+    | undefined
+  readonly isReadOnly?: true | undefined
 }
 
 /** Finds keys whose positions depend on the arguments. Its fields tell `COMMAND INFO` how it finds them. */

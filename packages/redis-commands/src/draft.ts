@@ -34,6 +34,7 @@ import { type ListedAccess, withAccess } from './listed-access.ts'
 import type { KeyListing } from './key-listing.ts'
 import { limitError } from './limit-errors.ts'
 import type { Attempt, Row, Savepoint } from './draft-rows.ts'
+import { RecentRows } from './recent-rows.ts'
 import { visible } from './visible-entry.ts'
 import { exceedsMainThreadBudget } from './work-limit.ts'
 
@@ -85,8 +86,7 @@ export class Draft {
   /** Invariant: exactly the rows whose `written` is defined, in the order of their first writes. */
   readonly #changed: Row[] = []
   readonly #savepoints: Savepoint[] = []
-  /** The last lookup. A command passes the same buffer several times in a row, and making its name is the costly part. */
-  #last: { readonly key: Buffer; readonly row: Row } | null = null
+  readonly #recent = new RecentRows()
   #attempt: Attempt | null = null
   #validUtf8: WeakMap<Value, number> | null = null
   #writtenBytes = 0
@@ -178,7 +178,7 @@ export class Draft {
 
   /** Counts the key as the current command first found it, or not at all if the command has not looked it up. */
   countLookup(key: Buffer): void {
-    const row = this.#last?.key === key ? this.#last.row : this.#rows.get(key.toString('latin1'))
+    const row = this.#recent.find(key) ?? this.#rows.get(key.toString('latin1'))
     if (row?.lookedUpBy !== this.#command) return
     if (row.wasFound) this.hits += 1
     else this.misses += 1
@@ -373,7 +373,8 @@ export class Draft {
     this.#foundBytes = attempt.foundBytes
     this.#writtenBytesPeak = attempt.writtenBytesPeak
     this.#listedKeys = attempt.listedKeys
-    this.#attempt = this.#last = null
+    this.#attempt = null
+    this.#recent.clear()
   }
 
   effects(): Effect[] {
@@ -389,10 +390,10 @@ export class Draft {
   }
 
   #row(key: Buffer): Row {
-    if (this.#last?.key !== key) this.#last = { key, row: this.#lookUp(key) }
+    const row = this.#recent.find(key) ?? this.#recent.add(key, this.#lookUp(key))
     this.accesses += 1
     this.#budget.charge(ACCESS_WORK)
-    return this.#last.row
+    return row
   }
 
   #lookUp(key: Buffer): Row {

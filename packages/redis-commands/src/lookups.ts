@@ -60,7 +60,21 @@ export function withLookupRules(commands: KeyCommands): ReadonlyMap<string, Coun
       const countedKeys: CountedCommand['countedKeys'] = select
         ? (args) => select(keysIn(command, args), args)
         : () => NO_KEYS
-      return [name, { ...command, countedKeys, touches: !untouching.has(name) }]
+      // All commands get one hidden class, because every call of a script reads these fields.
+      const { arguments: counts, subcommands, keyAt, keys, isReadOnly, run } = command
+      return [
+        name,
+        {
+          arguments: counts,
+          subcommands,
+          keyAt,
+          keys,
+          isReadOnly,
+          run,
+          countedKeys,
+          touches: !untouching.has(name),
+        },
+      ]
     }),
   )
 }

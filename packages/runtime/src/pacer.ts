@@ -5,9 +5,12 @@
 // is the limit, and wrong while it is idle. The pacer is therefore a token bucket that fills with the time for which the event loop is idle
 // while a batch is in flight. On loopback and on a busy thread it stays empty. Over a long distance it spaces the batches evenly, whereas a
 // fixed window would fill at once, and then stop for a whole round trip.
+//
+// On a busy thread, a batch may also wait while none is in flight, as `gathering.ts` decides.
 import assert from 'node:assert/strict'
 import type { Clock } from './clock.ts'
 import type { CpuLoad } from './cpu-load.ts'
+import { GATHER_MS_MAX, Gathering, type GatheringDeps } from './gathering.ts'
 import type { Timer, Timers } from './timers.ts'
 
 /**
@@ -29,10 +32,8 @@ const RETRY_MS_MIN = 1
 /** No batch overlaps this many others. */
 export const IN_FLIGHT_MAX = 64
 
-export interface PacerDeps {
+export interface PacerDeps extends GatheringDeps {
   readonly timers: Timers
-  /** The total time for which the event loop has been idle since an arbitrary point, in ms. */
-  readonly idleMs: () => number
 }
 
 /** Returns the `idleMs` of a process. One that cannot measure its load counts as always idle. */
@@ -47,15 +48,26 @@ export class Pacer {
   /** The reading of `idleMs` up to which the bucket has been filled. Null exactly while nothing is in flight. */
   #filledUpTo: number | null = null
   #timer: Timer | null = null
+  readonly #gathering: Gathering
 
   /** `retry` is called when a batch that `allows` has refused may have become due. */
   constructor(deps: PacerDeps, retry: () => void) {
     this.#deps = deps
     this.#retry = retry
+    this.#gathering = new Gathering(deps)
   }
 
-  /** Returns true if a batch may be sent beside `inFlight` others. The caller also asks again whenever one of those ends. */
-  allows(inFlight: number): boolean {
+  /** The number of calls for which the next batch waits, or 0. The caller must ask `allows` again when that many wait. */
+  get awaitedCalls(): number {
+    return this.#gathering.expected
+  }
+
+  /** Returns true if a batch of `calls` may be sent beside `inFlight` others. The caller also asks again whenever one of those ends. */
+  allows(inFlight: number, calls: number = Infinity): boolean {
+    if (this.#gathering.holds(calls)) {
+      this.#timer ??= this.#deps.timers.after(GATHER_MS_MAX, this.#fire)
+      return false
+    }
     if (inFlight === 0) return true
     if (inFlight >= IN_FLIGHT_MAX) return false
     const costMs = inFlight * OVERLAP_MS
@@ -66,16 +78,21 @@ export class Pacer {
   }
 
   /** Called when a batch is sent beside `inFlight` others. */
-  sent(inFlight: number): void {
+  sent(inFlight: number, calls: number = Infinity): void {
+    this.#gathering.sent(calls)
     this.#fill()
     const costMs = inFlight === 0 ? SHORT_FLIGHT_MS : inFlight * OVERLAP_MS
     this.#bucketMs = Math.max(-DEBT_MS_MAX, this.#bucketMs - costMs)
     this.#cancel()
   }
 
-  /** Called when nothing is in flight any more, because the idle time until the next batch says nothing about waiting. */
-  drained(): void {
+  /**
+   * Called when nothing is in flight any more, because the idle time until the next batch says nothing about waiting. `calls` counts those that
+   * were just answered, and those that wait.
+   */
+  drained(calls: number = 0): void {
     if (this.#filledUpTo === null) return
+    this.#gathering.answered(calls)
     this.#fill()
     this.#filledUpTo = null
     this.#cancel()
@@ -97,6 +114,7 @@ export class Pacer {
 
   readonly #fire = (): void => {
     this.#timer = null
+    this.#gathering.timedOut()
     this.#retry()
   }
 }

@@ -15,14 +15,12 @@ export class PacedBatchQueue<Call> {
   readonly #timers: Timers
   readonly #send: SendBatch<Call>
   #waiting: Call[] = []
-  /** Each adds calls when the next batch is about to leave. */
-  #preparations: (() => void)[] = []
   readonly #pacer: Pacer
   /** The latest batch, until it ends. */
   #latest: readonly Call[] | null = null
   /** The number of batches that have not ended. */
   #inFlight = 0
-  /** Invariant: exactly while calls or preparations wait, either this timer runs or `#isDue` is true. */
+  /** Invariant: exactly while calls wait, either this timer runs or `#isDue` is true. */
   #timer: Timer | null = null
   #isDue = false
 
@@ -36,16 +34,12 @@ export class PacedBatchQueue<Call> {
     const count = this.#waiting.push(call)
     if (count === 1) this.#schedule()
     else if (count === CALLS_ENOUGH) this.#sendAtEndOfTurn()
+    else if (count === this.#pacer.awaitedCalls) this.#sendIfAllowed()
   }
 
   /** Adds calls that have been sent before, and that the leader has not come to. */
   addFirst(calls: readonly Call[]): void {
     if (this.#waiting.unshift(...calls) === calls.length && calls.length > 0) this.#schedule()
-  }
-
-  beforeNextBatch(prepare: () => void): void {
-    this.#preparations.push(prepare)
-    this.#schedule()
   }
 
   #schedule(): void {
@@ -56,7 +50,7 @@ export class PacedBatchQueue<Call> {
 
   /** Earlier batches than the latest may be held up for long, for example by a frozen slot. They delay nothing. */
   #mayLeave(): boolean {
-    return this.#latest === null || this.#pacer.allows(this.#inFlight)
+    return this.#pacer.allows(this.#latest === null ? 0 : this.#inFlight, this.#waiting.length)
   }
 
   readonly #sendIfAllowed = (): void => {
@@ -72,11 +66,10 @@ export class PacedBatchQueue<Call> {
   }
 
   readonly #flush = (): void => {
-    if (this.#preparations.length > 0) for (const prepare of this.#preparations.splice(0)) prepare()
     const calls = this.#waiting
     this.#waiting = []
     this.#isDue = false
-    this.#pacer.sent(this.#latest === null ? 0 : this.#inFlight)
+    this.#pacer.sent(this.#latest === null ? 0 : this.#inFlight, calls.length)
     this.#latest = calls
     this.#inFlight += 1
     void this.#send(calls).then(() => this.#ended(calls))
@@ -86,7 +79,7 @@ export class PacedBatchQueue<Call> {
     this.#inFlight -= 1
     if (this.#latest === calls) {
       this.#latest = null
-      this.#pacer.drained()
+      this.#pacer.drained(this.#inFlight === 0 ? calls.length + this.#waiting.length : 0)
     }
     this.#sendIfAllowed()
   }

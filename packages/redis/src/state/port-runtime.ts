@@ -13,13 +13,17 @@ import {
 
 export interface PortRuntime extends Pick<Runtime, 'clock' | 'random' | 'acceptPriority'>, PacerDeps {}
 
-export const createRealPortRuntime = (): PortRuntime => ({
-  clock: createRealClock(),
-  timers: createRealTimers(),
-  random: createRealRandom(),
-  idleMs: realIdleMs,
-  acceptPriority,
-})
+export function createRealPortRuntime(): PortRuntime {
+  const clock = createRealClock()
+  return {
+    clock,
+    timers: createRealTimers(),
+    random: createRealRandom(),
+    now: () => clock.monotonicMs(),
+    idleMs: realIdleMs,
+    acceptPriority,
+  }
+}
 
 export const nextTurn = (timers: Timers): Promise<void> => new Promise((resolve) => timers.endOfTurn(resolve))
 

@@ -55,7 +55,7 @@ function start({ isIdle = false } = {}) {
       writeInOrder: (writes) => request(`write ${writes.map(({ key }) => textOf(key)).join(' ')}`),
       runProgram: (program) => request(shown(program), program),
     },
-    { timers: time.timers, idleMs: () => (isIdle ? time.nowMs : 0) },
+    { timers: time.timers, now: () => time.nowMs, idleMs: () => (isIdle ? time.nowMs : 0) },
   )
   /** Returns the requests that have left since the last call, after this much more time. */
   const pass = async (ms = 0.1): Promise<string[]> => {
@@ -275,4 +275,31 @@ it('128 calls do not wait for the previous batch', async () => {
   expect(await pass()).toEqual([])
   void read('a')
   expect(await pass()).toHaveLength(1)
+})
+
+it('on a busy thread, two groups of clients that take turns become one batch, which leaves with its last call', async () => {
+  const time = new VirtualTime()
+  const sizes: number[] = []
+  const sleep = (ms: number) => new Promise((resolve) => time.timers.after(ms, resolve))
+  const readRaw = async (keys) => {
+    sizes.push(keys.length)
+    await sleep(2)
+    return keys.map(() => null)
+  }
+  const batcher = new Batcher(
+    { shardOf: () => 1, readRaw },
+    { timers: time.timers, now: () => time.nowMs, idleMs: () => 0 },
+  )
+  for (let client = 1; client <= 20; client += 1)
+    void (async () => {
+      while (time.nowMs < 500) await sleep(client / 20).then(() => batcher.read([bytes('k')]))
+    })()
+  await time.run(50)
+  expect(Math.max(...sizes)).toBeLessThan(20)
+  await time.run(150)
+  sizes.length = 0
+  await time.run(300)
+  // A round takes 1 ms for the calls, and 2 ms for the batch.
+  expect([new Set(sizes), Math.round(sizes.length / 10)]).toEqual([new Set([20]), 10])
+  await time.run(10)
 })

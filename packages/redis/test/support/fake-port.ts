@@ -66,6 +66,7 @@ export async function connectFake(
     clock: time.clock,
     timers: time.timers,
     random: createSeededRandom(1),
+    now: () => time.nowMs,
     idleMs: () => time.nowMs,
   }
   const connection = new RespConnection(

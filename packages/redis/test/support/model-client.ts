@@ -25,7 +25,11 @@ export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
     cache: store,
     client: newClient(1, 'test', 0, new TimeSlice(testRuntime)),
     subscriber: { isInSubscriberMode: false, client: { countReceivers: async () => 0, publishCommitted } },
-    batcher: new Batcher(store as unknown as BatchClient, { timers: createRealTimers(), idleMs: () => 0 }),
+    batcher: new Batcher(store as unknown as BatchClient, {
+      timers: createRealTimers(),
+      now: () => 0,
+      idleMs: () => 0,
+    }),
     ...createSharedState(undefined, { runtime: testRuntime }),
     server: { isCluster: false, writesAllKeys: () => false },
     tracking: { token: null, node: createSharedState().nodeTracking },

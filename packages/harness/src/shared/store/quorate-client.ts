@@ -24,7 +24,7 @@ export async function connectQuorate(
   // Under faults, leases expire before their writes. Without a listener, every client would print a warning.
   cache.on('error', () => undefined)
   const { timers = createRealTimers(), clock = createRealClock() } = options.runtime ?? {}
-  const pacing = { timers, idleMs: (): number => idleMsOf(clock) }
+  const pacing = { timers, now: (): number => clock.monotonicMs(), idleMs: (): number => idleMsOf(clock) }
   const batcher = createBatcher(cache as unknown as RawClient, pacing, tally)
   // Workloads close a client to end its calls, and some do so to close a session amid its writes.
   const close = (): Promise<void> => cache.close({ timeout: 0 })

@@ -150,7 +150,13 @@ export class SimulatedPorts implements RedisPorts {
     const ownAddress = clientAddressOf(host)
     const random = new SeededRandom(world.seed, `${name}/${kind}-port/${this.#opened}`)
     const { clock, timers } = process
-    const runtime = { clock, timers, random, idleMs: (): number => idleMsOf(clock) }
+    const runtime = {
+      clock,
+      timers,
+      random,
+      now: (): number => clock.monotonicMs(),
+      idleMs: (): number => idleMsOf(clock),
+    }
     const connectWith = async (token: string | null): Promise<Cache> => {
       const plain = createProcessNetwork(
         process,

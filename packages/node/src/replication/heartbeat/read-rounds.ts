@@ -24,10 +24,6 @@ export interface AwaitedRound {
   readonly startedAt: number
 }
 
-export interface ReadRoundsDeps extends PacerDeps {
-  readonly now: () => number
-}
-
 /** Round numbers increase for as long as the process runs, and are never reused. */
 export class ReadRounds {
   #next: number
@@ -40,7 +36,7 @@ export class ReadRounds {
   /** Begins a round at the end of this turn, if one is due by then. */
   readonly #requestRound: () => void
 
-  constructor(deps: ReadRoundsDeps, requestRound: () => void, lastRound: number = 0) {
+  constructor(deps: PacerDeps, requestRound: () => void, lastRound: number = 0) {
     this.#next = lastRound + 1
     this.#now = deps.now
     this.#requestRound = requestRound

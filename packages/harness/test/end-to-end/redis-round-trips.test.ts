@@ -38,7 +38,7 @@ beforeAll(async () => {
   near = await NearWorld.start({ seed: propertySeed(1) })
   leader = near.leader().name
   counter = new WaitCounter(near, portHostOf(leader))
-  ports = new SimulatedPorts(near.world, near.cluster, () => counter.messageMs)
+  ports = new SimulatedPorts(near.world, near.cluster, { latencyMs: () => counter.messageMs })
 })
 
 describe.each(['cluster', 'plain'] as const)('at the %s port', (port) => {

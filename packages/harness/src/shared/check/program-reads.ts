@@ -101,7 +101,7 @@ export class ProgramReadChecker implements ProgramObserver {
       this.#checkReads(batch, reference, entry, violate)
       const mayStore = reference.state.storedAnswerBytes <= limits.storedAnswersBytesPerShard
       reference.append(entry)
-      const answers = reference.catchUp()
+      const [answers = []] = reference.catchUp()
       if (mayStore) this.#checkSkipped(batch, group, answers, violate)
     } catch (error) {
       // The node must go on as it would without the checker.

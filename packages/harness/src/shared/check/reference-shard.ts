@@ -29,11 +29,11 @@ export class ReferenceShard {
   }
 
   /**
-   * Applies all appended entries, and returns the answers to the first section of the last one. `changed` gets the changes of each entry,
+   * Applies all appended entries, and returns the answers to each section of the last one. `changed` gets the changes of each entry,
    * which are valid only during the call.
    */
-  catchUp(changed?: (changes: readonly EntryChange[]) => void): readonly Answer[] {
-    let answers: readonly Answer[] = []
+  catchUp(changed?: (changes: readonly EntryChange[]) => void): readonly (readonly Answer[])[] {
+    let answers: readonly (readonly Answer[])[] = []
     for (const entry of this.#unapplied.splice(0)) {
       if (entry.index > this.#state.appliedIndex + 1) this.#skipTo(entry.index - 1)
       do {
@@ -42,7 +42,7 @@ export class ReferenceShard {
           this.#state.scan.complete([])
           this.#state.prefetch(entry)
         }
-        answers = this.#state.apply(entry, [], true, changed !== undefined)[0] ?? []
+        answers = this.#state.apply(entry, [], true, changed !== undefined)
       } while (this.#state.isPartlyApplied)
       changed?.(this.#state.changes)
       this.#versions.set(entry.index, this.#state.lastVersion)
@@ -50,7 +50,10 @@ export class ReferenceShard {
     return answers
   }
 
-  get state(): Pick<ShardState, 'clock' | 'stateHash' | 'storedAnswerBytes'> {
+  get state(): Pick<
+    ShardState,
+    'clock' | 'isWatched' | 'pinnedBytesIn' | 'slotOwner' | 'stateHash' | 'storedAnswerBytes'
+  > {
     return this.#state
   }
 

@@ -55,6 +55,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   resends: { weight: 4, flagSets: brief },
   buffers: { weight: 10, flagSets: dense },
   'whole-commands': { weight: 20, flagSets: [...dense, ...upgrades] },
+  'serial-order': { weight: 20, flagSets: dense },
   'write-order': { weight: 20, flagSets: [...dense, ...refusals, ...upgrades] },
   removals: { weight: 10, flagSets: [...dense, ...upgrades] },
   bank: { weight: 30, flagSets: [...dense, ...upgrades] },

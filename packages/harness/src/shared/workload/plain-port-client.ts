@@ -10,7 +10,8 @@ import { answered, type Argv } from './program-calls.ts'
 import type { OperationSpec, Worker } from './worker.ts'
 
 /** Matches the errors that faults cause. One Redis would give no other error to these clients. */
-const OUTAGE = /^-(?:CLOSED$|CLUSTERDOWN |EXECABORT |ERR [A-Z_]+: )|no longer stored|too many large replies/
+export const OUTAGE: RegExp =
+  /^-(?:CLOSED$|CLUSTERDOWN |EXECABORT |ERR [A-Z_]+: )|no longer stored|too many large replies/
 
 export interface Pipeline {
   /** The database that the connection has selected. Commands that select another one must end by selecting this one again. */

@@ -2,7 +2,7 @@
 // `redis-compare` draws such a tenant too.
 //
 // The token covers only the workloads' `keyPrefixes`, and the run fails unless it is refused another key. Queues, streams and long strings
-// stay in their pinned databases. Only `tracking`, `resends`, `buffers`, `whole-commands` and `bank` open the ports' sockets; the other
+// stay in their pinned databases. Only `tracking`, `resends`, `buffers`, `whole-commands`, `serial-order` and `bank` open the ports' sockets; the other
 // workloads send programs through a port's batches.
 import { DATABASES_PER_PORT, isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
 import type { SeededRandom } from '../seeded-random.ts'

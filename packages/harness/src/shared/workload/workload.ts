@@ -3,6 +3,7 @@
 // worlds").
 import type { PlanChange } from '@quorate/protocol'
 import type { AppliedChanges } from '../check/applied-changes.ts'
+import type { CommandLog } from '../check/command-log.ts'
 import type { LinearizableOptions } from '../check/linearizable.ts'
 import type { ClusterSample } from '../check/resends.ts'
 import type { Pause } from '../check/tracking.ts'
@@ -48,6 +49,8 @@ export interface SimulatedLoad {
   readonly needsDistance?: boolean
   /** If true, a run that requests this workload has `context.applied`, the newest level unless it upgrades, and no `combined`. */
   readonly readsChanges?: boolean
+  /** If set, a run that requests this workload has `context.commandLog`. Most such runs have this size limit for each shard. */
+  readonly commandLog?: { readonly shardBytes: number }
   /** If set, a run that requests this workload has a size limit that a few values of this size fill, and omits `combined`. */
   readonly valueBytesMax?: number
   /** If set, a run that requests this workload has large programs, and each shard has at least this limit, whatever slots it owns. */
@@ -92,6 +95,10 @@ export interface RunContext {
   readonly evictions?: readonly Operation[] | undefined
   /** The changes that the shards have applied so far. Present only in the simulator, and only with `readsChanges`. */
   readonly applied?: Pick<AppliedChanges, 'of'> | undefined
+  /** The Redis commands that the shards have committed. Present only in the simulator, and only with `commandLog`. */
+  readonly commandLog?: CommandLog | undefined
+  /** The cluster's size limit, or 0 for none. Present only in the simulator. */
+  readonly maxBytes?: number
   /** True in a simulated run in which most programs are large. Default false. */
   readonly hasLargePrograms?: boolean
   /** How Redis workloads connect. Only the simulator varies it. */
@@ -114,6 +121,8 @@ export interface RedisPorts extends PlainPorts {
   connect(node: string, handlers: PortHandlers, port?: RedisPortKind): PortSocket
   /** The pauses so far of nodes whose port is open. */
   readonly pauses: readonly Pause[]
+  /** The number of batches so far that have waited for the clients of the previous one. */
+  readonly gatheredBatches: number
   /** Calls `observe` with the bytes of each write that a port sends to a shard. Call it before the first connection. */
   observeWrites(observe: (bytes: Buffer) => void): void
   /** Returns the shard to which the node's port sends this slot, or null until the port has reached the cluster. */

@@ -23,6 +23,7 @@ import { removals } from './removals.ts'
 import { resends } from './resends.ts'
 import { scan } from './scan.ts'
 import { scripts } from './scripts.ts'
+import { serialOrder } from './serial-order.ts'
 import { set } from './set.ts'
 import { storedReplies } from './stored-replies.ts'
 import { tags } from './tags.ts'
@@ -105,6 +106,7 @@ export const workloads: readonly Workload[] = [
   buffers,
   keptEntries,
   wholeCommands,
+  serialOrder,
   writeOrder,
   removals,
   bank,

@@ -64,6 +64,7 @@ export class ClientFleet {
   readonly #batches: BatchTally = {}
   #evictions: WorkloadContext['evictions']
   #largeProgramShare = 0
+  #maxBytes = 0
   #tenant = defaultTenant
   #workloads: readonly Workload[] = []
   /** The number of reads outside the prefixes of the token that the nodes have refused. */
@@ -76,7 +77,7 @@ export class ClientFleet {
     this.#world = world
     this.#cluster = cluster
     this.#invariants = invariants
-    this.#redisPorts = new SimulatedPorts(world, cluster)
+    this.#redisPorts = new SimulatedPorts(world, cluster, { hasCpuLoad: true })
     this.#near = hasNearCaches ? new NearCacheHosts(BURST_GAP_MS) : undefined
   }
 
@@ -88,11 +89,16 @@ export class ClientFleet {
   start(
     mix: readonly DrawnWorkload[],
     evictions: WorkloadContext['evictions'],
-    { largeProgramShare = 0, tenant = defaultTenant }: Pick<RunPlan, 'largeProgramShare' | 'tenant'> = {},
+    {
+      largeProgramShare = 0,
+      maxBytes = 0,
+      tenant = defaultTenant,
+    }: Partial<Pick<RunPlan, 'largeProgramShare' | 'maxBytes' | 'tenant'>> = {},
   ): void {
     this.#tenant = tenant
     this.#workloads = mix.map(({ workload }) => workload)
     this.#largeProgramShare = largeProgramShare
+    this.#maxBytes = maxBytes
     this.#evictions = evictions
     const starts = mix.map(async (drawn) => {
       const check = new WorkloadCheck(drawn.workload.name, this.#contextOf(drawn))
@@ -239,6 +245,8 @@ export class ClientFleet {
       tenant: this.#tenant,
       evictions: this.#evictions,
       applied: this.#invariants.applied,
+      commandLog: this.#invariants.commandLog,
+      maxBytes: this.#maxBytes,
       hasLargePrograms: this.#largeProgramShare > 0,
       repeat: (name, step, options) => {
         const group = new ClientGroup(clientWorld, name, step, { count: clients, ...options })

@@ -22,7 +22,7 @@ const REGION_MS = [10, 35] as const
 const ASYMMETRY = [0.6, 1.4] as const
 const SYNC_MS = [1, 6] as const
 /** The minimums of these workloads need many calls or lasting leases. The others only ask that some call succeeds. */
-const RATE_DEPENDENT = new Set(['limits', 'loads', 'locks', 'tags', 'tracking', 'watch'])
+const RATE_DEPENDENT = new Set(['limits', 'loads', 'locks', 'serial-order', 'tags', 'tracking', 'watch'])
 
 /** Whether a missed minimum also fails a run between regions, in which calls are few. */
 export const isDemandedBetweenRegions = ({ checker }: Violation): boolean => !RATE_DEPENDENT.has(checker)

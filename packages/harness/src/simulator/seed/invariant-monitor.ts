@@ -20,6 +20,7 @@
 //   healed cluster are where the plan wants them.
 import { LEVEL } from '@quorate/protocol'
 import { AppliedChanges } from '../../shared/check/applied-changes.ts'
+import { CommandLog } from '../../shared/check/command-log.ts'
 import { DurableQuorumChecker } from '../../shared/check/durable-quorum.ts'
 import type { Evictions } from '../../shared/check/evictions.ts'
 import { BarrierWaitCounter } from '../../shared/check/barrier-waits.ts'
@@ -56,6 +57,8 @@ export class InvariantMonitor {
   readonly programs: ProgramReadChecker = new ProgramReadChecker()
   /** Absent unless a workload asks for it, because it applies every log entry once more. */
   readonly applied: AppliedChanges | undefined
+  /** Absent unless a workload asks for it, for the same reason. */
+  readonly commandLog: CommandLog | undefined
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #hashes = new StateHashChecker()
@@ -93,11 +96,16 @@ export class InvariantMonitor {
     this.#changing = plan.faults.includes('members') || plan.operatorPauseMsMean !== undefined
     this.#storesReplies = plan.largeProgramShare !== undefined
     this.applied = plan.recordsChanges === true ? new AppliedChanges(() => world.time.nowMs) : undefined
+    this.commandLog = plan.recordsCommands === true ? new CommandLog(() => world.time.nowMs) : undefined
     world.programObserver = {
-      proposed: (batch) => this.programs.proposed(batch),
+      proposed: (batch) => {
+        this.programs.proposed(batch)
+        this.commandLog?.proposed(batch)
+      },
       applying: (group, entry, state) => {
         this.programs.applying(group, entry, state)
         this.applied?.applying(group, entry)
+        this.commandLog?.applying(group, entry)
       },
     }
     // Check a restarted node's recovered state before any peer message can update it.

@@ -42,6 +42,8 @@ export interface RunPlan {
   readonly hasLargeValues?: true
   /** Set if a requested workload is judged by the changes that the shards have applied. */
   readonly recordsChanges?: true
+  /** Set if a requested workload is judged by the order of the Redis commands in the log. */
+  readonly recordsCommands?: true
   /** The token and database of the Redis workloads. Absent if there are none. */
   readonly tenant?: Tenant
   /** The fraction of programs that are sent as large ones. Absent if there are none. */

@@ -16,6 +16,7 @@ import { withCopyCheck } from '../../shared/check/request-copies.ts'
 import { createProcessNetwork } from '../cluster/process-network.ts'
 import { SeededRandom } from '../../shared/seeded-random.ts'
 import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
+import { portUsage, simulatedCpuUsage } from '../cluster/simulated-cpu-usage.ts'
 import { clientAddressOf, type SimulatedMachine } from '../cluster/simulated-machine.ts'
 import type { SimulatedProcess } from '../cluster/simulated-process.ts'
 import type { World } from '../cluster/world.ts'
@@ -26,6 +27,13 @@ const PORT_NUMBERS = { plain: 6379, cluster: 6380 }
 const LATENCY_MS = 0.25
 /** How often a port's process is checked for a pause or its death. */
 const CHECK_MS = 100
+
+interface PortOptions {
+  /** Its result may change only while no chunk is on its way. */
+  readonly latencyMs?: () => number
+  /** If true, the ports' pacers see a thread that is busy at times. Default: always idle. */
+  readonly hasCpuLoad?: boolean
+}
 
 /** The ports of one process. */
 interface Port {
@@ -40,16 +48,22 @@ interface Port {
 }
 
 export class SimulatedPorts implements RedisPorts {
+  gatheredBatches = 0
   readonly pauses: Pause[] = []
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #ports = new Map<string, Port>()
   readonly #latencyMs: () => number
+  readonly #hasCpuLoad: boolean
   #observe: ((bytes: Buffer) => void) | null = null
   #opened = 0
 
-  /** `latencyMs` may change only while no chunk is on its way. */
-  constructor(world: World, cluster: SimulatedCluster, latencyMs: () => number = () => LATENCY_MS) {
+  constructor(
+    world: World,
+    cluster: SimulatedCluster,
+    { latencyMs = () => LATENCY_MS, hasCpuLoad = false }: PortOptions = {},
+  ) {
+    this.#hasCpuLoad = hasCpuLoad
     this.#latencyMs = latencyMs
     this.#world = world
     this.#cluster = cluster
@@ -150,12 +164,16 @@ export class SimulatedPorts implements RedisPorts {
     const ownAddress = clientAddressOf(host)
     const random = new SeededRandom(world.seed, `${name}/${kind}-port/${this.#opened}`)
     const { clock, timers } = process
+    const load = this.#hasCpuLoad
+      ? simulatedCpuUsage(world.seed, `${name}/port/${this.#opened}`, () => clock.monotonicMs(), portUsage)
+      : undefined
     const runtime = {
       clock,
       timers,
       random,
       now: (): number => clock.monotonicMs(),
-      idleMs: (): number => idleMsOf(clock),
+      idleMs: (): number => idleMsOf(clock, load),
+      gathered: (): void => void (this.gatheredBatches += 1),
     }
     const connectWith = async (token: string | null): Promise<Cache> => {
       const plain = createProcessNetwork(

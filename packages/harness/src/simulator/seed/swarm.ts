@@ -103,6 +103,9 @@ const RELIABLE_PROBABILITY = 0.5
 
 const GROWTH_FAULTS = /^(?:crash|power-loss|partition|pause|clock)/
 
+/** This part of the runs with a log of commands has a size limit. Only the others have native writes at the plain port. */
+const QUOTA_PROBABILITY = 0.6
+
 const OLD_PROBABILITY = 0.5
 
 /** A short run ends before the balancer moves a leader, so most runs must begin with leaders on different nodes. */
@@ -136,7 +139,7 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
     seed,
     overrides,
   )
-  const recorded = withRecordedChanges(aged, overrides)
+  const recorded = withCommandLog(withRecordedChanges(aged, overrides), seed, overrides)
   if (overrides.upgrade !== true) return recorded
   const share = new SeededRandom(seed, 'upgrade').between(...RAISE_AT_SHARE)
   const raiseAtMs = Math.round(share * aged.durationMs)
@@ -267,6 +270,20 @@ function withRecordedChanges(plan: RunPlan, { workloads: requested = [] }: RunOv
   const size =
     plan.hasLargeValues === true && plan.maxBytes > 0 ? { shardBytesMin: plan.maxBytes / plan.shards } : {}
   return { ...plan, recordsChanges: true, settings: { ...plan.settings, ...size } }
+}
+
+/** Returns the plan with a log of commands, if a requested workload needs one. No slot move lowers a shard's limit, so nothing is evicted. */
+function withCommandLog(plan: RunPlan, seed: number, { workloads: requested = [] }: RunOverrides): RunPlan {
+  const [wanted] = requested.flatMap(({ simulated }) => simulated?.commandLog ?? [])
+  if (wanted === undefined) return plan
+  const isBounded = new SeededRandom(seed, 'command-log').chance(QUOTA_PROBABILITY)
+  const maxBytes = isBounded ? plan.shards * wanted.shardBytes : 0
+  return {
+    ...plan,
+    recordsCommands: true,
+    maxBytes,
+    settings: { ...plan.settings, shardBytesMin: wanted.shardBytes },
+  }
 }
 
 /** Returns the plan with an age, if the seed draws one or `isOld` is set. */

@@ -31,7 +31,7 @@ function check(runs: readonly ReturnType<typeof runOf>[], appliedAtStart = 2): P
   const commit = (batch: typeof runs, begunAt: number): void => {
     const programs = batch.flatMap(({ logged }) => logged.map((one) => one.logged))
     const section = encodeSection({ kind: 'effects', group, base: state.appliedIndex, programs })
-    checker.proposed({ group, term, appliedAtStart: begunAt, section, runs: batch })
+    checker.proposed({ group, term, appliedAtStart: begunAt, section, runs: batch, bodies: [] })
     apply(section)
   }
   apply(encodeSection({ kind: 'found', group, epoch: 1, slots: Buffer.alloc(limits.slots / 8, 255) }))

@@ -181,6 +181,7 @@ const names = workloads
         'resends',
         'buffers',
         'whole-commands',
+        'serial-order',
         'write-order',
         'removals',
         'bank',

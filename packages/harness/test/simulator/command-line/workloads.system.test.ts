@@ -32,6 +32,8 @@ const trackingWithToken = {
 const wholeCommands = { workload: 'whole-commands', seconds: 2, ...moving }
 const wholeCounts = ['slotsMoved', 'audits of over 1,000 keys', 'ordered pipelines']
 
+const serialOrder = { workload: 'serial-order', seconds: 1, shards: 2, isSlow: false }
+
 /** Workloads share a seed where they can, because the start of a cluster costs as much as seconds of load. */
 const groups: Readonly<Record<string, readonly Seed[]>> = {
   keys: [
@@ -215,6 +217,13 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
   ],
   'the plain port': [
     { seed: 6, ...wholeCommands, hasValueFiles: false, counts: [...wholeCounts, 'atomic flushes'] },
+    { seed: 1, ...serialOrder, counts: ['commands refused for the quota', 'long replies compared'] },
+    {
+      seed: 2,
+      ...serialOrder,
+      ...prefixToken,
+      counts: ['commands refused for rights', 'native writes in order', 'tracking connections'],
+    },
     {
       seed: 1,
       workload: 'bank',

@@ -5,7 +5,7 @@
 // show themselves by their constant number: whenever a batch ends, as many calls are answered or waiting as the last time. Calls that
 // arrive by themselves vary in number, and waiting for more of them would only add latency.
 
-/** A batch waits at most this long after its first call. */
+/** The longest wait for the missing calls. */
 export const GATHER_MS_MAX = 2
 /** Answered clients that have sent nothing for this long are not expected any more, so the first call after a pause never waits. */
 export const RETURN_MS_MAX = 5

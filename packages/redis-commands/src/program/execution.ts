@@ -75,6 +75,7 @@ export class ProgramExecution {
   readonly #draft: Draft
   /** What the earlier programs of a lane have left in the draft. Null if the draft is this program's alone. */
   readonly #earlierBytes: number | null
+  readonly #earlierTouchedBytes: number
   /** True if the program has failed in a draft of its own, which is cheaper to ignore than to roll back. */
   #isVoid = false
   /** The body's own scripts. Other runs could evict them from the runner's cache while this run yields. */
@@ -110,8 +111,10 @@ export class ProgramExecution {
       this.#budget = previous.#budget
       this.#budget.spent = 0
       this.#draft = previous.#draft
+      this.#draft.accesses = 0
     }
     this.#earlierBytes = previous === null ? null : this.#draft.bytes
+    this.#earlierTouchedBytes = this.#draft.touchedBytes
     this.#mayJoinAdditions =
       this.#isAtLeader && this.#large === undefined && host.waits == null && host.listsKeys !== true
     if (this.#isAtLeader) this.#draft.freeableBytes = FREED_BYTES_MAX
@@ -232,7 +235,7 @@ export class ProgramExecution {
   }
 
   #largeWorkLimit(): number {
-    const limit = largeWorkLimit(this.#argumentBytes + this.#draft.touchedBytes)
+    const limit = largeWorkLimit(this.#argumentBytes + this.#draft.touchedBytes - this.#earlierTouchedBytes)
     return Math.min(limit, LARGE_WORK_MAX - this.#earlierWork)
   }
 

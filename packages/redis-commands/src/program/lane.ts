@@ -1,5 +1,5 @@
 // Runs neighbouring programs of a bundle in one draft, so that they read and encode each row once, and share one admission and one list of
-// effects (docs/internals/programs.md, "Lanes"). Each program keeps its own reply, seed, settings and limit of work.
+// effects (docs/internals/programs.md, "Lanes"). Each program keeps its own reply, seed and limit of work.
 import { scriptLimits } from '@quorate/lua'
 import { compareBytes } from '../formats/byte-ranges.ts'
 import type { ProgramHost, ProgramOutcome } from '../host.ts'

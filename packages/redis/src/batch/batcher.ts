@@ -71,22 +71,24 @@ export class Batcher {
   #send(calls: readonly Call[]): Promise<unknown> {
     const writes: WriteCall[] = []
     const reads = new Map<GroupId, ReadCall[]>()
-    const programs = new Map<number, ProgramSequence[]>()
+    const programs = new Map<GroupId, ProgramSequence[]>()
     for (const call of calls) {
       if (call.type === 'write') writes.push(call)
-      else if (call.type === 'read')
-        reads.getOrInsertComputed(this.#client.shardOf(slotOf(call.keys[0])), noCalls).push(call)
-      else programs.getOrInsertComputed(slotOf(call.programs[0].key), noCalls).push(call)
+      else if (call.type === 'read') this.#addByShard(reads, call.keys[0], call)
+      else this.#addByShard(programs, call.programs[0].key, call)
     }
     const requests = writes.length > 0 ? this.#writes.send(writes) : []
     for (const some of reads.values()) requests.push(...this.#reads.send(some))
-    // The programs of each slot become neighbours, because only those can share a lane at the leader.
-    for (const slots of Map.groupBy(programs, ([slot]) => this.#client.shardOf(slot)).values())
-      requests.push(...this.#bundles.send(slots.flatMap(([, some]) => some)))
+    for (const some of programs.values()) requests.push(...this.#bundles.send(some))
     // This turn is already ending, so the client would send the batch only in the next one.
     this.#client.flush?.()
     return Promise.all(requests)
   }
-}
 
-const noCalls = <One>(): One[] => []
+  #addByShard<One>(byShard: Map<GroupId, One[]>, key: Uint8Array, call: One): void {
+    const shard = this.#client.shardOf(slotOf(key))
+    const calls = byShard.get(shard)
+    if (calls === undefined) byShard.set(shard, [call])
+    else calls.push(call)
+  }
+}

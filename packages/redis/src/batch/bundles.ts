@@ -7,6 +7,7 @@ import {
   type BundleResults,
   decodeBundleReply,
   encodeBundle,
+  mapKeyOf,
   type Program,
   type ProgramResult,
   QuorateError,
@@ -14,6 +15,7 @@ import {
   REFUSED,
   type Refused,
   type SharedProgram,
+  slotOf,
 } from '@quorate/protocol'
 import { asError, type Timers } from '@quorate/runtime'
 
@@ -70,7 +72,7 @@ export class Bundles {
     // A bundle with a pop is resent for minutes, and would apply other writes long after their deadlines.
     const kinds = [calls.filter(outlastsDeadline), calls.filter((call) => !outlastsDeadline(call))]
     return kinds
-      .flatMap(splitBySize)
+      .flatMap((some) => splitBySize(inOrderForLanes(some)))
       .map((some) =>
         some.length === 1 && some[0].programs.length === 1
           ? this.#sendAlone(some[0])
@@ -140,6 +142,23 @@ const resultsOf = (result: ProgramResult | Refused): BundleResults | Refused =>
 type Calls = [ProgramSequence, ...ProgramSequence[]]
 /** The calls that further attempts leave out, each with its error in case no earlier attempt has run it. No call ever leaves this map. */
 type Skipped = Map<ProgramSequence, Error>
+
+/**
+ * Makes neighbours of the calls of each slot, and among them of each key, because only neighbours share a lane at the leader. Calls that
+ * are sent again stay in front, or the new calls of a busy slot would overtake them for ever.
+ */
+function inOrderForLanes(calls: readonly ProgramSequence[]): readonly ProgramSequence[] {
+  if (calls.length <= 2 || calls[0]?.programs[0].isReadOnly === true) return calls
+  const ordered: ProgramSequence[] = []
+  const slots = new Map<number, ProgramSequence[]>()
+  for (const call of calls)
+    if (call.deadline !== undefined) ordered.push(call)
+    else slots.getOrInsert(slotOf(call.programs[0].key), []).push(call)
+  for (const ofSlot of slots.values())
+    for (const ofKey of Map.groupBy(ofSlot, ({ programs }) => mapKeyOf(programs[0].key)).values())
+      ordered.push(...ofKey)
+  return ordered
+}
 
 function splitBySize(calls: readonly ProgramSequence[]): Calls[] {
   const bundles: Calls[] = []

@@ -303,3 +303,11 @@ it('on a busy thread, two groups of clients that take turns become one batch, wh
   expect([new Set(sizes), Math.round(sizes.length / 10)]).toEqual([new Set([20]), 10])
   await time.run(10)
 })
+
+it('new programs are ordered by slot and key, behind those that the leader has not come to', async () => {
+  const { run, pass, answer } = start()
+  for (const name of ['{a}1', '{b}1', '{a}2', '{a}1', '{b}2']) run(name)
+  expect(await pass()).toEqual(['[{a}1 {a}1 {a}2 {b}1 {b}2]'])
+  run('{a}3')
+  expect(await answer('[{a}1 {a}1 {a}2 {b}1 {b}2]', ['1', '2'])).toEqual(['[{a}2 {b}1 {b}2 {a}3]'])
+})

@@ -1,7 +1,7 @@
 // Runs waiting programs in order against the predicted state and each other's effects, and decides what the next log entry holds. It
 // does no I/O and never changes the state (docs/internals/programs.md, "A batch").
 //
-// No further program begins after 5 ms of work, 1 MiB of log or 4 MiB of rewritten values.
+// No further program or lane begins after 5 ms of work, 1 MiB of log or 4 MiB of rewritten values.
 import assert from 'node:assert/strict'
 import {
   type LaneOutcome,
@@ -295,15 +295,18 @@ export class ProgramBatch {
     const from = this.#logged.length
     const lastBytes = loggedProgramBytes(this.#loggedOf(attempt, slot, replied(noBytes), []))
     if (!this.#fits(lastBytes + results.replyBytes)) return null
-    const workMax = SLICE_WORK + (reached === undefined ? 0 : this.work)
+    let workMax = SLICE_WORK + (reached === undefined ? 0 : this.work)
     const mayGoOn = (): boolean => this.work < workMax && this.#mayGrow
     const bundleRun = { attempt, results, views, lastBytes, policy }
     let usesLanes = true
     for (let one = results.next(); one !== null; one = mayGoOn() ? results.next() : null) {
-      const isLane = usesLanes && results.inLane(1) !== null
+      const isLane = usesLanes && results.inLane(1) !== null && this.#deps.hasRoom(one.slot, 0)
+      const { work } = this
       if (yield* this.#runNext(one, isLane, bundleRun)) continue
       // The cause may be any program of the lane, and may last.
       usesLanes = false
+      // If the wasted work ended the bundle, the next one would begin with the same lane, and each commit would serve one program.
+      workMax += this.work - work
       yield* this.#runNext(one, false, bundleRun)
     }
     this.#reached.set(program, results.count)
@@ -359,6 +362,8 @@ export class ProgramBatch {
     const outcome = yield* this.#drive(run, stopwatch, view)
     if (typeof outcome === 'number') {
       this.work += outcome
+      // The slow log must not blame the first program for the others.
+      if (stopwatch !== undefined) stopwatch.us = earlierUs
       return null
     }
     if (stopwatch !== undefined) results.divideTime(stopwatch, stopwatch.us - earlierUs, outcome)

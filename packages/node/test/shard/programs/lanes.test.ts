@@ -197,15 +197,40 @@ it('the programs of a lane that is not admitted run singly', () => {
   expect([entryOf(shard, 'large'), shard.reserved]).toEqual([null, 0])
 })
 
-it('beyond a quota, a leading deletion takes no addition along', () => {
-  let isFull = false
+it('the work of a lane that was not admitted does not end its bundle', () => {
+  const shard = newShard(({ bytes }) => (bytes > 1_000 ? 'databaseFull' : undefined))
+  const filling = part(script("for i = 1, 1000 do redis.call('set', KEYS[1] .. i, i) end"))
+  const [results] = shard.run([[...Array.from({ length: 30 }, () => part('incr @n')), filling]])
+  expect(results.slice(29)).toEqual([[30], 'databaseFull'])
+})
+
+it('a slot beyond its quota begins no lane', () => {
+  const runLane = vi.spyOn(runner, 'runLane')
+  onTestFinished(() => runLane.mockRestore())
+  expect(Object.assign(newShard(), { roomBytes: -1 }).run([[part('incr @n'), part('incr @n')]])).toEqual([
+    [[1], [2]],
+  ])
+  expect(runLane).not.toHaveBeenCalled()
+})
+
+it('an endless loop is not taken for a large script because of what an earlier program has read', () => {
+  const shard = newShard()
+  shard.run([part(`set @large ${'x'.repeat(300_000)}`)])
+  expect(shard.run([[part('strlen @large'), part(script('while true do end'))]])).toEqual([
+    [[300_000], ['-ERR']],
+  ])
+})
+
+it('at a quota, a leading deletion takes no addition along', () => {
   const shard = newShard(({ bytes, removesFirst }) =>
-    isFull && bytes > 0 && !removesFirst ? 'databaseFull' : undefined,
+    bytes > shard.roomBytes && !removesFirst ? 'databaseFull' : undefined,
   )
-  shard.run([part(`set @s ${'x'.repeat(500)}`)])
-  isFull = true
-  shard.roomBytes = -1_000
-  expect(shard.run([[part('del @s'), part('rpush @l a')]])).toEqual([[[1], 'databaseFull']])
+  shard.run([part('set @s 1')])
+  shard.roomBytes = 10
+  const pinning = { settings: { isCluster: true, lockPrefixes: [Buffer.from('{t}')] } }
+  expect(shard.run([[part('del @s'), part(`rpush @l ${'x'.repeat(500)}`, pinning)]])).toEqual([
+    [[1], 'databaseFull'],
+  ])
 })
 
 it('only the addition whose error has ended a shared pass fails', () => {

@@ -188,6 +188,8 @@ it('a skipped program ends a lane, and an incomplete one holds back the program 
     part('incr @s'),
   ]
   expect(shard.run([bundle])).toEqual([[[1], null, [2], [1, 'message 0'], null, [3]]])
+  const halfRun = part(`incr @s; evalsha ${'0'.repeat(40)} 0`)
+  expect(shard.run([[halfRun, part('incr @s', { followsPrevious: true })]])).toEqual([[[4], null]])
 })
 
 it('the programs of a lane that is not admitted run singly', () => {
@@ -257,8 +259,7 @@ it('a program that exceeds a limit leaves no write in its lane, and the earlier 
   expect(shard.run([part('get @n')])).toEqual([['1']])
 })
 
-it('each script of a lane has its whole limit of work', () => {
-  const counting = part(script('local n = 0 while true do n = n + 1 redis.call("set", KEYS[1], n) end'))
+it('the work of the earlier programs of a lane counts neither for a later one nor against its limit', () => {
   const earlier = part(script('for i = 1, 100 do redis.call("get", KEYS[1]) end'))
   const workOf = (bundle) => {
     const run = runner.runLane(() => bundle.shift()?.program ?? null, 'all', {
@@ -270,7 +271,7 @@ it('each script of a lane has its whole limit of work', () => {
     })
     for (let step = run.next(); ; step = run.next()) if (step.done) return step.value.results.at(-1).work
   }
-  expect(workOf([counting]) - workOf([earlier, counting])).toBeLessThan(workOf([earlier]) / 10)
+  expect(workOf([earlier, part('incr @n')])).toBe(workOf([part('incr @n')]))
 })
 
 it('a lock that one program has taken stays pinned when the next one counts on it', () => {

@@ -10,7 +10,7 @@
 import assert from 'node:assert/strict'
 import type { Clock } from './clock.ts'
 import type { CpuLoad } from './cpu-load.ts'
-import { GATHER_MS_MAX, Gathering, type GatheringDeps } from './gathering.ts'
+import { type CallCounts, GATHER_MS_MAX, Gathering, type GatheringDeps } from './gathering.ts'
 import type { Timer, Timers } from './timers.ts'
 
 /**
@@ -86,13 +86,14 @@ export class Pacer {
     this.#cancel()
   }
 
-  /**
-   * Called when nothing is in flight any more, because the idle time until the next batch says nothing about waiting. `calls` counts those that
-   * were just answered, and those that wait.
-   */
-  drained(calls: number = 0): void {
+  /** Called at the end of each batch by a sender that wants to gather. It must bound the total wait of a call itself. */
+  ended(counts: CallCounts): void {
+    this.#gathering.ended(counts)
+  }
+
+  /** Called when nothing is in flight any more, because the idle time until the next batch says nothing about waiting. */
+  drained(): void {
     if (this.#filledUpTo === null) return
-    this.#gathering.answered(calls)
     this.#fill()
     this.#filledUpTo = null
     this.#cancel()

@@ -1,7 +1,8 @@
 // When a batch waits for the clients of the previous one (docs/internals/node.md, "Gathering").
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { CLIENTS_MIN, GATHER_MS_MAX, RETURN_MS_MAX, UTILIZATION_MIN } from '../src/gathering.ts'
+import { CLIENTS_MIN, GATHER_MS_MAX, RETURN_MS_MAX } from '../src/gathering.ts'
+import { GatheringBenefit, UTILIZATION_MIN } from '../src/gathering-benefit.ts'
 import { VirtualTime } from '../src/memory/virtual-time.ts'
 import { Pacer } from '../src/pacer.ts'
 import { createSeededRandom } from '../src/seeded-random.ts'
@@ -18,7 +19,8 @@ function sender(utilization = 1) {
   const fly = async (calls: number, sent = Infinity): Promise<boolean> => {
     pacer.sent(0, sent)
     await time.run(FLIGHT_MS)
-    pacer.drained(calls)
+    pacer.drained()
+    pacer.ended({ answered: calls / 2, waiting: calls / 2, inFlight: 0 })
     return pacer.awaitedCalls > 0
   }
   const waits = async (counts: readonly number[], sent?: number): Promise<number> => {
@@ -49,6 +51,15 @@ it('a batch leaves without a client that does not return', async () => {
   expect(pacer.allows(0, 49)).toBe(false)
   await time.run(GATHER_MS_MAX)
   expect([state.retries, pacer.allows(0, 49)]).toEqual([1, true])
+})
+
+it('a batch goes on waiting while its clients keep returning', async () => {
+  const { pacer, time } = await gathering()
+  pacer.allows(0, 30)
+  await time.run(GATHER_MS_MAX)
+  expect(pacer.allows(0, 40)).toBe(false)
+  await time.run(GATHER_MS_MAX)
+  expect(pacer.allows(0, 40)).toBe(true)
 })
 
 it('the first call after a pause does not wait', async () => {
@@ -84,4 +95,23 @@ it('waits in vain become rare, as for pipelines whose next calls are counted bes
   const { waits } = await gathering()
   expect(await waits(times(2_000, 50), 25)).toBeLessThan(20)
   expect(await waits(times(400, 50))).toBeGreaterThan(100)
+})
+
+it('batches gather for most of the time exactly while that raises the rate of the clients', () => {
+  let nowMs = 0
+  const benefit = new GatheringBenefit({ now: () => nowMs, idleMs: () => 0 })
+  const random = createSeededRandom(1)
+  /** Returns the share of 20 s in which batches have gathered. */
+  const shareAt = (factor: number): number => {
+    let [gathers, count] = [false, 0]
+    for (let batch = 0; batch < 4_000; batch += 1) {
+      nowMs += 5
+      gathers = benefit.pays(50 * (gathers ? factor : 1) * (0.5 + random.next()))
+      count += Number(gathers)
+    }
+    return count / 4_000
+  }
+  expect(shareAt(1.25)).toBeGreaterThan(0.8)
+  expect(shareAt(0.8)).toBeLessThan(0.25)
+  expect(shareAt(1.25)).toBeGreaterThan(0.75)
 })

@@ -20,6 +20,7 @@ export class PacedBatchQueue<Call> {
   #latest: readonly Call[] | null = null
   /** The number of batches that have not ended. */
   #inFlight = 0
+  #callsInFlight = 0
   /** Invariant: exactly while calls wait, either this timer runs or `#isDue` is true. */
   #timer: Timer | null = null
   #isDue = false
@@ -72,14 +73,26 @@ export class PacedBatchQueue<Call> {
     this.#pacer.sent(this.#latest === null ? 0 : this.#inFlight, calls.length)
     this.#latest = calls
     this.#inFlight += 1
+    this.#callsInFlight += calls.length
     void this.#send(calls).then(() => this.#ended(calls))
   }
 
   #ended(calls: readonly Call[]): void {
     this.#inFlight -= 1
+    this.#callsInFlight -= calls.length
     if (this.#latest === calls) {
       this.#latest = null
-      this.#pacer.drained(this.#inFlight === 0 ? calls.length + this.#waiting.length : 0)
+      this.#pacer.drained()
+    }
+    this.#pacer.ended({
+      answered: calls.length,
+      waiting: this.#waiting.length,
+      inFlight: this.#callsInFlight,
+    })
+    if (this.#pacer.awaitedCalls > 0 && this.#timer !== null) {
+      // If batches take longer than the timer, it would keep the groups of clients apart. Only a batch that has ended extends the wait.
+      this.#timer.cancel()
+      this.#timer = this.#timers.after(WAIT_MS_MAX, this.#sendAtEndOfTurn)
     }
     this.#sendIfAllowed()
   }

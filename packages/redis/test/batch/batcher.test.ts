@@ -277,13 +277,14 @@ it('128 calls do not wait for the previous batch', async () => {
   expect(await pass()).toHaveLength(1)
 })
 
-it('on a busy thread, two groups of clients that take turns become one batch, which leaves with its last call', async () => {
+/** For half a second, each of 20 clients reads again within 1 ms of its reply. The thread is always busy. */
+function startLoops(flightMs: number, startsApartMs: number) {
   const time = new VirtualTime()
   const sizes: number[] = []
   const sleep = (ms: number) => new Promise((resolve) => time.timers.after(ms, resolve))
   const readRaw = async (keys) => {
     sizes.push(keys.length)
-    await sleep(2)
+    await sleep(flightMs)
     return keys.map(() => null)
   }
   const batcher = new Batcher(
@@ -292,8 +293,14 @@ it('on a busy thread, two groups of clients that take turns become one batch, wh
   )
   for (let client = 1; client <= 20; client += 1)
     void (async () => {
+      await sleep(client * startsApartMs)
       while (time.nowMs < 500) await sleep(client / 20).then(() => batcher.read([bytes('k')]))
     })()
+  return { time, sizes }
+}
+
+it('on a busy thread, two groups of clients that take turns become one batch, which leaves with its last call', async () => {
+  const { time, sizes } = startLoops(2, 0)
   await time.run(50)
   expect(Math.max(...sizes)).toBeLessThan(20)
   await time.run(150)
@@ -310,4 +317,13 @@ it('new programs are ordered by slot and key, behind those that the leader has n
   expect(await pass()).toEqual(['[{a}1 {a}1 {a}2 {b}1 {b}2]'])
   run('{a}3')
   expect(await answer('[{a}1 {a}1 {a}2 {b}1 {b}2]', ['1', '2'])).toEqual(['[{a}2 {b}1 {b}2 {a}3]'])
+})
+
+it('on a busy thread, clients become one batch even if batches take longer than a call may wait for one', async () => {
+  const { time, sizes } = startLoops(1.8 * WAIT_MS_MAX, 0.45)
+  await time.run(100)
+  expect(Math.max(...sizes)).toBeLessThan(20)
+  await time.run(400)
+  expect(sizes.slice(-5)).toEqual([20, 20, 20, 20, 20])
+  await time.run(20)
 })

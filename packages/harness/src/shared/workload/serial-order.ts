@@ -49,7 +49,7 @@ const ABANDONED_SHARE = 0.03
 /** The range of the numbers of answered bursts after which the watchers join, and after which the database is filled. */
 const CHANGE_AFTER_BURSTS = [5, 30] as const
 /** A port gathers only for a constant number of clients, and notices its load only after a tenth of a second. */
-const ROUNDS = { connections: 8, count: 35, delayedEvery: 7, laterShare: 0.05 }
+const ROUNDS = { connections: 8, count: 36, delayedEvery: 4, laterShare: 0.05 }
 const REFILL_SHARE = 0.1
 /** One wrong effect usually spoils all later replies, so only the first violations are kept. */
 const VIOLATIONS_MAX = 5

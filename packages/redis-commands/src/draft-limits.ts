@@ -1,8 +1,13 @@
 // The limits that a draft enforces while its program runs.
 import type { ChannelMessage, LargeProgramLimits } from '@quorate/protocol'
-import { TooLarge } from './errors.ts'
+import { TooLarge, TransactionAbort } from './errors.ts'
 import { limitError, programLimitError } from './limit-errors.ts'
 
+/**
+ * The limit on one program's writes (256 MiB). A SETRANGE of 40 bytes can create a value of 1 MiB, and the host sees the effects
+ * only after the run.
+ */
+const WRITTEN_BYTES_MAX = 268_435_456
 /** 16 MiB for the messages of one transaction, including the overhead of each. */
 export const PUBLISHED_BYTES_MAX = 16_777_216
 const MESSAGE_BYTES = 128
@@ -14,6 +19,13 @@ const USED_KEYS_PER_ENTRY = 4
 
 export const publishedBytesOf = ({ channel, payload }: ChannelMessage): number =>
   channel.length + payload.length + MESSAGE_BYTES
+
+export function checkWrittenBytes(bytes: number): void {
+  if (bytes > WRITTEN_BYTES_MAX)
+    throw new TransactionAbort(
+      limitError('written_bytes', `ERR a transaction can hold at most ${WRITTEN_BYTES_MAX} bytes of values`),
+    )
+}
 
 /** In an ordinary program, the limit of work bounds these keys. */
 export function checkUsedKeys(keys: number, large: LargeProgramLimits | undefined): void {

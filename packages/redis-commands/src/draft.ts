@@ -20,19 +20,17 @@ import {
 import { HeadValue } from './formats/head.ts'
 import { effectsOf } from './draft-effects.ts'
 import { type DraftEntry, draftEntry, editedSizeOf, sampleOf, sizeOf } from './draft-entry.ts'
-import { checkLargeWrites, checkUsedKeys, PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft-limits.ts'
 import {
-  CommandError,
-  CrossSlotError,
-  keyNotAllowed,
-  notAllowed,
-  TransactionAbort,
-  wrongKeyLength,
-} from './errors.ts'
+  checkLargeWrites,
+  checkUsedKeys,
+  checkWrittenBytes,
+  PUBLISHED_BYTES_MAX,
+  publishedBytesOf,
+} from './draft-limits.ts'
+import { CommandError, CrossSlotError, keyNotAllowed, notAllowed, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'
 import { type ListedAccess, withAccess } from './listed-access.ts'
 import type { KeyListing } from './key-listing.ts'
-import { limitError } from './limit-errors.ts'
 import type { Attempt, Row, Savepoint } from './draft-rows.ts'
 import { RecentRows } from './recent-rows.ts'
 import { visible } from './visible-entry.ts'
@@ -42,11 +40,6 @@ export { type DraftEntry, draftEntry } from './draft-entry.ts'
 
 type Access = 'read' | 'write'
 
-/**
- * The limit on one program's writes (256 MiB). A SETRANGE of 40 bytes can create a value of 1 MiB, and the host sees the effects
- * only after the run.
- */
-const WRITTEN_BYTES_MAX = 268_435_456
 /** An entry counts towards `touchedBytes` with this many bytes more than its value. */
 const ENTRY_BYTES = 100
 /** `sizeOf` counts one byte for the type of a value. */
@@ -462,13 +455,7 @@ export class Draft {
     if (entry === null) this.#stored(row)
     const size = sizeOf(entry)
     assert(size <= ROW_BYTES_MAX, 'a row is too large')
-    if (this.#writtenBytes + size > WRITTEN_BYTES_MAX)
-      throw new TransactionAbort(
-        limitError(
-          'written_bytes',
-          `ERR a transaction can hold at most ${WRITTEN_BYTES_MAX} bytes of values`,
-        ),
-      )
+    checkWrittenBytes(this.#writtenBytes + size)
     // An edited row is copied once, so its later changes pay only for its growth.
     const paid = Math.min(editedSizeOf(entry), editedSizeOf(row.written))
     this.#budget.charge((size - paid) / WRITTEN_BYTES_PER_WORK)

@@ -8,12 +8,14 @@ const PLACES = 64
 const KEY_BYTES_MAX = 128
 /** Keys differ most often at their end, as the numbers of jobs and pages do. */
 const HASHED_BYTES = 6
+/** Each draft copies this, which is quicker than filling an array. */
+const NO_ROWS: readonly (Row | undefined)[] = Array.from({ length: PLACES }, () => undefined)
 
 export class RecentRows {
   /** A command passes the same buffer several times in a row. */
   #lastKey: Buffer | null = null
   #lastRow: Row | undefined
-  readonly #rows: (Row | undefined)[] = new Array<Row | undefined>(PLACES)
+  readonly #rows: (Row | undefined)[] = NO_ROWS.slice()
 
   find(key: Buffer): Row | undefined {
     if (key === this.#lastKey) return this.#lastRow

@@ -49,7 +49,7 @@ const ABANDONED_SHARE = 0.03
 /** The range of the numbers of answered bursts after which the watchers join, and after which the database is filled. */
 const CHANGE_AFTER_BURSTS = [5, 30] as const
 /** A port gathers only for a constant number of clients, and notices its load only after a tenth of a second. */
-const ROUNDS = { connections: 8, count: 36, delayedEvery: 4, laterShare: 0.05 }
+const ROUNDS = { connections: 8, count: 120, enough: 300, delayedEvery: 4, laterShare: 0.05 }
 const REFILL_SHARE = 0.1
 /** One wrong effect usually spoils all later replies, so only the first violations are kept. */
 const VIOLATIONS_MAX = 5
@@ -106,6 +106,7 @@ class SerialOrderLoad implements Load {
   readonly #unexpected: string[] = []
   readonly #counts = {
     'bursts answered': 0,
+    'rounds answered': 0,
     'replies compared': 0,
     'long replies compared': 0,
     'commands refused for rights': 0,
@@ -114,6 +115,8 @@ class SerialOrderLoad implements Load {
     'tracking connections': 0,
   }
   #clients: Clients[] = []
+  /** A burst would change the number of a port's clients, so none goes to the node of the rounds. */
+  #nodeOfRounds: string | null = null
 
   constructor(context: WorkloadContext, ports: RedisPorts, log: CommandLog) {
     const { random, maxBytes = 0 } = context
@@ -173,7 +176,8 @@ class SerialOrderLoad implements Load {
       'replies compared',
       'bundles of 8 programs or more',
       'bundles with fewer views than programs',
-      'gathered batches',
+      // Faults and slow disks can leave too few rounds for the port to notice its load.
+      ...(this.#counts['rounds answered'] >= ROUNDS.enough ? ['gathered batches'] : []),
       'unwatched entries with several calls',
       'watched entries with several calls',
       ...(this.#spaces.some(({ quotaBytes }) => quotaBytes < Infinity)
@@ -208,7 +212,7 @@ class SerialOrderLoad implements Load {
   async #sendBurst(worker: Worker): Promise<void> {
     const { random, tenant } = worker
     const target = this.#drawTarget(worker, random.pick(this.#spaces))
-    if (target === null) return
+    if (target === null || target.node === this.#nodeOfRounds) return
     if (this.#isFillingDue(target.space, worker)) {
       await this.#sendAll(worker, target, alone(fillingOf(target.space.quotaBytes)))
       await this.#sendAll(worker, target, alone(this.#commands.additionsBehindDeletion(CONNECTIONS_MAX)))
@@ -226,6 +230,7 @@ class SerialOrderLoad implements Load {
     const target = this.#drawTarget(worker, random.pick(this.#spaces))
     const before = this.#ports.gatheredBatches
     if (target === null || (before > 0 && !random.chance(ROUNDS.laterShare))) return
+    this.#nodeOfRounds = target.node
     const sendHalf = async (delayMs: number): Promise<boolean> => {
       if (delayMs > 0) await clock.sleep(delayMs)
       const additions = Array.from({ length: ROUNDS.connections / 2 }, () => this.#commands.anyAddition())
@@ -234,8 +239,10 @@ class SerialOrderLoad implements Load {
     for (let round = 1; round <= ROUNDS.count && this.#ports.gatheredBatches === before; round += 1) {
       // Calls that arrive together make no batch wait, and calls that always arrive apart make the batches overlap.
       const delayMs = round % ROUNDS.delayedEvery === 0 ? random.between(0.1, 1) : 0
-      if ((await Promise.all([sendHalf(0), sendHalf(delayMs)])).includes(false)) return
+      if ((await Promise.all([sendHalf(0), sendHalf(delayMs)])).includes(false)) break
+      this.#counts['rounds answered'] += 1
     }
+    this.#nodeOfRounds = null
   }
 
   /** Deletions make room again, which the additions then compete for. */

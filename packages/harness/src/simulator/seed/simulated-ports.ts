@@ -5,7 +5,7 @@ import { type Cache, connect } from '@quorate/client'
 import type { QuorateNode } from '@quorate/node'
 import type { RawClient } from '@quorate/protocol'
 import { createSharedState, openRedisServer, redisCodec } from '@quorate/redis'
-import { idleMsOf } from '@quorate/runtime'
+import { type Clock, idleMsOf, type PacerDeps } from '@quorate/runtime'
 import type { ClusterSample } from '../../shared/check/resends.ts'
 import type { Pause } from '../../shared/check/tracking.ts'
 import type { PortHandlers, PortSocket } from '../../shared/store/store.ts'
@@ -157,6 +157,14 @@ export class SimulatedPorts implements RedisPorts {
     for (const closed of closers) closed()
   }
 
+  #pacingOf(name: string, clock: Clock): Omit<PacerDeps, 'timers'> {
+    const now = (): number => clock.monotonicMs()
+    const load = this.#hasCpuLoad
+      ? simulatedCpuUsage(this.#world.seed, `${name}/port/${this.#opened}`, now, portUsage)
+      : undefined
+    return { now, idleMs: () => idleMsOf(clock, load), gathered: () => void (this.gatheredBatches += 1) }
+  }
+
   /** Gives the server what `quorate serve` gives it. */
   async #open({ name, host }: SimulatedMachine, port: Port, kind: RedisPortKind): Promise<Server> {
     const { process, node } = port
@@ -164,17 +172,7 @@ export class SimulatedPorts implements RedisPorts {
     const ownAddress = clientAddressOf(host)
     const random = new SeededRandom(world.seed, `${name}/${kind}-port/${this.#opened}`)
     const { clock, timers } = process
-    const load = this.#hasCpuLoad
-      ? simulatedCpuUsage(world.seed, `${name}/port/${this.#opened}`, () => clock.monotonicMs(), portUsage)
-      : undefined
-    const runtime = {
-      clock,
-      timers,
-      random,
-      now: (): number => clock.monotonicMs(),
-      idleMs: (): number => idleMsOf(clock, load),
-      gathered: (): void => void (this.gatheredBatches += 1),
-    }
+    const runtime = { clock, timers, random, ...this.#pacingOf(name, clock) }
     const connectWith = async (token: string | null): Promise<Cache> => {
       const plain = createProcessNetwork(
         process,

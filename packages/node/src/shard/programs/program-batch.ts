@@ -20,7 +20,6 @@ import {
   mapKeyOf,
   type ProgramAttempt,
   type ProgramEntry,
-  programLimits,
   type ProgramResult,
   UNHASHED_LENGTH,
   valueLength,
@@ -38,6 +37,7 @@ import { PredictedRows } from './predicted-rows.ts'
 import { SLICE_WORK } from './program-executor.ts'
 import { changesOf, hasFlush, type KeyChange, type ProgramWrites, writesOf } from './program-growth.ts'
 import { type ProgramSettings, ProgramView, tooLarge, type ViewSource, withoutReply } from './program-view.ts'
+import { asLane, awaitChanges, excessOf, type Steps } from './run-outcome.ts'
 import { spliced } from './splice.ts'
 import { attemptsOf, type UnappliedEntry } from './unapplied-entries.ts'
 
@@ -106,8 +106,6 @@ interface BundleRun {
   readonly policy: MissPolicy
 }
 
-/** Each step yields the keys to fetch into `rows` before continuing, or an empty list if a program only paused. */
-type Steps<Result> = Generator<readonly Uint8Array[], Result, void>
 export type BatchSteps = Steps<void>
 
 export const nothingReserved = (): void => {}
@@ -494,40 +492,5 @@ export class ProgramBatch {
 
 const replied = (reply: Uint8Array): ProgramResult => ({ type: 'program', status: 'replied', reply })
 
-const asLane = ({
-  reply,
-  isComplete = false,
-  effects,
-  removesFirst,
-  work,
-  lookups = NO_LOOKUPS,
-}: ProgramOutcome): LaneOutcome => ({
-  results: [{ reply, isComplete, work }],
-  effects,
-  removesFirst,
-  work,
-  lookups,
-})
-
 const isFullQuota = (admission: ProgramAdmission | null): admission is 'pinnedFull' | 'databaseFull' =>
   admission === 'pinnedFull' || admission === 'databaseFull'
-
-/** Returns the result of a run that exceeds a limit even in a batch of its own, and otherwise null. */
-function excessOf({ exceeded }: ProgramView, logged: LoggedProgram): ProgramResult | null {
-  if (exceeded !== null) return tooLarge(exceeded)
-  const replyBytes = logged.result?.reply.length ?? 0
-  if (replyBytes > programLimits.storedReplyBytes) return tooLarge('reply_bytes', replyBytes)
-  const bytes = EFFECTS_HEADER_BYTES + loggedProgramBytes(logged)
-  return bytes > limits.sectionBytes ? tooLarge('written_bytes', bytes) : null
-}
-
-/** Waits for the keys that the run has written without reading them. A wrong guess of their sizes would repeat the whole run. */
-function* awaitChanges(view: ProgramView, outcome: Pick<ProgramOutcome, 'effects'>): Steps<KeyChange[]> {
-  const waits = view.waits ?? assert.fail('the view does not wait')
-  for (;;) {
-    waits.beginCommand()
-    const changes = changesOf(view, outcome.effects)
-    if (!waits.retractIfMissing()) return changes
-    yield view.awaited.splice(0)
-  }
-}

@@ -37,10 +37,7 @@ function textOf({ status, reply }) {
 }
 
 /** Commands are separated by `; `, and `~` stands for a space within an argument. */
-function part(
-  text: string,
-  { followsPrevious = false, isSkipped = false, stopwatch = undefined, ...body } = {},
-) {
+function part(text: string, { followsPrevious = false, isSkipped = false, stopwatch, ...body } = {}) {
   const commands = text.split('; ').map((line) => ({
     database: 0,
     argv: line.split(' ').map((word) => Buffer.from(word.replaceAll('~', ' ').replace(/^@/, '{t}'))),
@@ -49,7 +46,7 @@ function part(
   return { key: '{t}', program, caller, followsPrevious, isSkipped, stopwatch }
 }
 
-const newShard = (refusalOf = (_) => undefined) =>
+const newShard = (refusalOf: (writes) => string | undefined = () => undefined) =>
   new BatchShard(['{t}', '{u}'], { runner, settings, textOf, refusalOf })
 const lanesOf = (shard: BatchShard): number => shard.runs[0].views.length
 const script = (source: string, key = '@s'): string => `eval ${source.replaceAll(' ', '~')} 1 ${key}`
@@ -242,14 +239,13 @@ it('only the addition whose error has ended a shared pass fails', () => {
 
 it('additions whose shared pass has failed at its end are applied once', () => {
   const shard = newShard()
-  const { put } = Draft.prototype
   const spy = vi.spyOn(Draft.prototype, 'put').mockImplementationOnce(function (...given) {
-    put.apply(this, given)
+    this.put(...given)
     throw new Error('a limit')
   })
   onTestFinished(() => spy.mockRestore())
   expect(shard.run([[part('rpush @l a'), part('rpush @l b')]])).toEqual([[[1], [2]]])
-  expect(spy).toHaveBeenCalledTimes(3)
+  expect(spy).toHaveBeenCalledTimes(4)
 })
 
 it('a program that exceeds a limit leaves no write in its lane, and the earlier programs keep theirs', () => {

@@ -2,7 +2,7 @@
 import { type LuaEngine, scriptLimits, WAITS, WorkBudget } from '@quorate/lua'
 import { type LargeProgramLimits, programLimits, slotOf } from '@quorate/protocol'
 import { EMPTY_BUFFER, unsupported } from '../arguments.ts'
-import { addInOnePass, sharedAdditions } from '../collections/additions.ts'
+import { addInOnePass, sharedAdditions } from './additions.ts'
 import { acceptsCount, type CommandContext, fullNameOf, keysIn } from '../command.ts'
 import { storedKey } from '../databases.ts'
 import { Draft } from '../draft.ts'

@@ -37,7 +37,7 @@ interface Member {
   readonly bytes: number
 }
 
-export class Lane {
+export class ProgramLane {
   readonly #deps: ExecutionDeps
   readonly #host: ProgramHost
   readonly #nextBody: NextBody

@@ -5,7 +5,7 @@ import { ErrorReply } from '../reply.ts'
 import { ScriptLru } from '../scripts/script-lru.ts'
 import { BODY_BYTES_PER_WORK, decodeProgram, type ProgramBody } from './body.ts'
 import { ProgramExecution } from './execution.ts'
-import { Lane, type LaneOutcome, type LaneSharing, type NextBody } from './lane.ts'
+import { ProgramLane, type LaneOutcome, type LaneSharing, type NextBody } from './lane.ts'
 import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
 
 /** The size of the script cache (32 MiB). An evicted script costs its next caller one extra round trip. */
@@ -63,7 +63,7 @@ export class ProgramRunner {
     sharing: LaneSharing,
     host: ProgramHost,
   ): Generator<void, LaneOutcome | number> {
-    const lane = new Lane(this.#deps, nextBody, host)
+    const lane = new ProgramLane(this.#deps, nextBody, host)
     try {
       return yield* lane.run(sharing)
     } catch {

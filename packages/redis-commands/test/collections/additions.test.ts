@@ -2,7 +2,7 @@
 import { WorkBudget } from '@quorate/lua'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { addInOnePass, sharedAdditions } from '../../src/collections/additions.ts'
+import { addInOnePass, sharedAdditions } from '../../src/program/additions.ts'
 import { Draft } from '../../src/draft.ts'
 import { CommandError } from '../../src/errors.ts'
 import type { ProgramCommand } from '../../src/program/body.ts'

@@ -129,7 +129,7 @@ export class Shard implements ReplicaBehaviour {
     this.#eviction = new ShardEviction(deps, () => this.#admission.pendingBytes)
     this.#admission = new WriteAdmission({ ...deps, lockCount: () => this.locks.count }, this.#eviction)
     const [admission, eviction, fetches] = [this.#admission, this.#eviction, this.#fetches]
-    const { watch } = this
+    const reportsChanges = (): boolean => this.wantsChanges
     this.#programs = new ShardPrograms({
       ...parts,
       executor,
@@ -138,7 +138,7 @@ export class Shard implements ReplicaBehaviour {
       eviction,
       moving,
       fetches,
-      watch,
+      reportsChanges,
     })
     const hasGarbage = (slot: number): boolean => this.#programs.pinnedGarbageBytes(slot) > 0
     this.#flushes = new FlushCollector({ host, replica, moving, hasGarbage })

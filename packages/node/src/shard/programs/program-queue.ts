@@ -10,7 +10,6 @@ import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ProgramAdmission, WriteAdmission } from '../write-admission.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
-import type { ShardWatch } from '../watch/shard-watch.ts'
 import type { BlockedReads } from './blocked-reads.ts'
 import { coalesce } from './coalesce.ts'
 import { fetchRows } from '../fetch-rows.ts'
@@ -48,7 +47,8 @@ export interface ProgramQueueDeps {
   readonly executor: ProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
   readonly admission: Pick<WriteAdmission, 'admitProgram' | 'hasRoom'>
-  readonly watch: Pick<ShardWatch, 'wantsChanges'>
+  /** Returns true while apply reports its changes, as for watchers and keyspace notifications. */
+  readonly reportsChanges: () => boolean
   readonly blocked: BlockedReads
   readonly settings: () => ProgramSettings
 }
@@ -231,11 +231,10 @@ export class ProgramQueue {
     return this.#advance(this.#running)
   }
 
-  /** Watchers must see each program's changes, and near a limit each program must be admitted by itself. */
+  /** Watchers and notifications must show each program's changes, and near a limit each program must be admitted by itself. */
   readonly #sharingIn = (slot: number): LaneSharing => {
-    const { watch, admission } = this.#deps
-    const isWatched =
-      watch.wantsChanges || this.#unapplied.entries.some(({ sections }) => sections.setsWatched)
+    const { reportsChanges, admission } = this.#deps
+    const isWatched = reportsChanges() || this.#unapplied.entries.some(({ sections }) => sections.setsWatched)
     return isWatched || this.#isDiskFull || !admission.hasRoom(slot, LANE_GROWTH_MAX) ? 'additions' : 'all'
   }
 

@@ -35,7 +35,7 @@ export interface ShardProgramsDeps {
   readonly large: LargeProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
   readonly admission: ProgramQueueDeps['admission']
-  readonly watch: ProgramQueueDeps['watch']
+  readonly reportsChanges: ProgramQueueDeps['reportsChanges']
   readonly eviction: Pick<ShardEviction, 'maybeEvict'>
   readonly moving: Pick<MovingShard, 'versions' | 'entries' | 'leads'>
 }

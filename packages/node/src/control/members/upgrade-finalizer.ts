@@ -91,16 +91,21 @@ export class UpgradeFinalizer {
   }
 
   async #finalize(): Promise<void> {
-    const { router, level, event } = this.#deps
     this.#dueAt = Infinity
+    // The plan often changes just after a start, for example when the `LevelRaiser` raises it. Each repeat follows a committed change.
+    let answer = await this.#raiseIfDue()
+    while (answer?.ok === false && answer.code === 'STALE') answer = await this.#raiseIfDue()
+    if (answer?.ok === true) this.#deps.event({ code: 'level_raised', to: this.#deps.level.supported })
+    this.#scheduleCheck()
+  }
+
+  /** Returns null if it has not asked for the raise. */
+  async #raiseIfDue(): Promise<OperationAnswer | null> {
+    const { router, level } = this.#deps
     // The change names this view, so it is refused if a hold or a new member comes between the answers and the raise.
     const answer = await router.operate({ do: 'view' })
-    if (answer.ok && answer.view !== null && (await this.#areAllDue())) {
-      const change = { level: level.supported }
-      const { ok } = await router.operate({ do: 'change', change, basis: answer.view.basis })
-      if (ok) event({ code: 'level_raised', to: level.supported })
-    }
-    this.#scheduleCheck()
+    if (!answer.ok || answer.view === null || !(await this.#areAllDue())) return null
+    return router.operate({ do: 'change', change: { level: level.supported }, basis: answer.view.basis })
   }
 
   async #areAllDue(): Promise<boolean> {

@@ -188,6 +188,23 @@ describe('the only member of a cluster', () => {
     expect([world.isFinalized, formatOf(world.machine('n1'))]).toEqual([true, '13'])
   })
 
+  it('has finalized when its start resolves, also if the plan changes meanwhile', async () => {
+    const world = await World.formed(['n1'])
+    const operate: OperationRouter['operate'] = Reflect.get(OperationRouter.prototype, 'operate')
+    const changes: PlanChange[] = [{ paused: true }, { paused: false }]
+    const spy = vi.spyOn(OperationRouter.prototype, 'operate').mockImplementation(async function (
+      this: OperationRouter,
+      operation,
+    ) {
+      const change = operation.do === 'change' ? changes.shift() : undefined
+      if (change !== undefined) await operate.call(this, { do: 'change', change })
+      return operate.call(this, operation)
+    })
+    onTestFinished(() => spy.mockRestore())
+    await world.restart('n1', LEVEL, { settings: { finalizeAfterMs: 86_400_000 } })
+    expect([changes, world.isFinalized]).toEqual([[], true])
+  })
+
   it('fails its start if it halts during the raise', async () => {
     const world = await World.formed(['n1'])
     const n1 = world.machine('n1')

@@ -9,12 +9,32 @@ import {
 } from '@quorate/protocol'
 import { plainValueOf } from './draft-entry.ts'
 import type { Row } from './draft-rows.ts'
+import { HeadValue } from './formats/head.ts'
 
-function classOf({ entryClass }: Row, value: Value): EntryClass | undefined {
+/** Returns the class that the row has with this value. A program that does not replace the value leaves the class as it is. */
+function classOf({ entryClass, earlierValue, earlierClass }: Row, value: Value): EntryClass | undefined {
+  if (value === earlierValue) return earlierClass
   if (entryClass !== 'keptIfSmall') return entryClass
-  if (value.type === 'integer' || !isCollectionHead(value.bytes)) return keptIfSmall(value)
   // A collection is small while its head holds all its members.
+  if (value instanceof HeadValue) return value.pageBytes === 0 ? 'kept' : undefined
+  if (value.type === 'integer' || !isCollectionHead(value.bytes)) return keptIfSmall(value)
   return pageBytesAt(value.bytes) === 0 ? 'kept' : undefined
+}
+
+/** Called when a later program of a lane first uses the row. It must find the class that a commit of the earlier programs would store. */
+export function continueRow(row: Row, program: number): void {
+  const { written } = row
+  if (written === null) row.earlierClass = undefined
+  else if (written !== undefined && written.value !== row.stored?.value)
+    row.earlierClass = classOf(row, written.value)
+  row.earlierValue = written === null ? null : written?.value
+  row.entryClass = undefined
+  row.program = program
+}
+
+/** A command that reads a kept entry and then changes it, such as INCR or SET with XX, leaves it kept. */
+export function inheritClass(row: Row): void {
+  if (row.earlierClass === 'kept' && row.written?.value === row.earlierValue) row.entryClass ??= 'keptIfSmall'
 }
 
 export function effectsOf(changed: readonly Row[]): Effect[] {
@@ -32,7 +52,7 @@ export function effectsOf(changed: readonly Row[]): Effect[] {
       effects.push({ op: 'expire', key, expiresAt })
     else {
       const value = plainValueOf(written.value)
-      const entryClass = classOf(row, value)
+      const entryClass = classOf(row, written.value)
       effects.push(
         written.value === row.counted
           ? { op: 'put', key, value, expiresAt, pinned, entryClass, isCounted: true }

@@ -12,6 +12,12 @@ export interface Row {
   written: DraftEntry | null | undefined
   /** The class that the written entry gets. A rollback leaves it as it is, which at worst keeps a key that needs no keeping. */
   entryClass: EntryClass | 'keptIfSmall' | undefined
+  /** The number of the last program of the lane that has used the row. */
+  program: number
+  /** What the earlier programs of the lane have written. Undefined if they have not, and null after a deletion. */
+  earlierValue: Value | null | undefined
+  /** The class that the key had before that last program, if it is known. */
+  earlierClass: EntryClass | undefined
   /** The last value that `INCR` or a relative gave the key. It counts only while `written` has this very object. */
   counted: Value | null
   /** False while only commands that protect nothing from eviction have read `stored`. */
@@ -22,6 +28,22 @@ export interface Row {
   /** The innermost open savepoint that can restore the row. */
   savedIn: Savepoint | null
 }
+
+export const newRow = (key: Buffer, name: string, program: number): Row => ({
+  key,
+  name,
+  stored: undefined,
+  written: undefined,
+  entryClass: undefined,
+  program,
+  earlierValue: undefined,
+  earlierClass: undefined,
+  counted: null,
+  isTouched: false,
+  lookedUpBy: 0,
+  wasFound: false,
+  savedIn: null,
+})
 
 /** The state of a row before its first change under a savepoint. */
 type SavedRow = { readonly row: Row } & Readonly<Pick<Row, 'written' | 'savedIn'>>

@@ -18,7 +18,7 @@ import {
   UNHASHED_LENGTH,
 } from '@quorate/protocol'
 import { HeadValue } from './formats/head.ts'
-import { effectsOf } from './draft-effects.ts'
+import { continueRow, effectsOf, inheritClass } from './draft-effects.ts'
 import { type DraftEntry, draftEntry, editedSizeOf, sampleOf, sizeOf } from './draft-entry.ts'
 import {
   checkLargeWrites,
@@ -31,7 +31,7 @@ import { CommandError, CrossSlotError, keyNotAllowed, notAllowed, wrongKeyLength
 import type { ProgramHost } from './host.ts'
 import { type ListedAccess, withAccess } from './listed-access.ts'
 import type { KeyListing } from './key-listing.ts'
-import type { Attempt, Row, Savepoint } from './draft-rows.ts'
+import { type Attempt, newRow, type Row, type Savepoint } from './draft-rows.ts'
 import { RecentRows } from './recent-rows.ts'
 import { visible } from './visible-entry.ts'
 import { exceedsMainThreadBudget } from './work-limit.ts'
@@ -69,6 +69,8 @@ export class Draft {
   lastAccess: ListedAccess | null = null
   /** False during a command that protects nothing from eviction. */
   touches = true
+  /** The number of earlier programs in the lane. */
+  #program = 0
   /** The number of commands that have begun. */
   #command = 0
   #isInScript = false
@@ -161,6 +163,12 @@ export class Draft {
       row.wasFound = entry !== null
     }
     return entry
+  }
+
+  /** Called before each further program of a lane. */
+  beginProgram(): void {
+    this.#program += 1
+    this.accesses = 0
   }
 
   beginCommand(touches: boolean, isInScript: boolean): void {
@@ -384,6 +392,7 @@ export class Draft {
 
   #row(key: Buffer): Row {
     const row = this.#recent.find(key) ?? this.#recent.add(key, this.#lookUp(key))
+    if (row.program !== this.#program) continueRow(row, this.#program)
     this.accesses += 1
     this.#budget.charge(ACCESS_WORK)
     return row
@@ -400,18 +409,7 @@ export class Draft {
     let row = this.#rows.get(name)
     if (row === undefined) {
       if (slotOf(key) !== this.#host.slot) throw new CrossSlotError(key)
-      row = {
-        key,
-        name,
-        stored: undefined,
-        written: undefined,
-        entryClass: undefined,
-        counted: null,
-        isTouched: false,
-        lookedUpBy: 0,
-        wasFound: false,
-        savedIn: null,
-      }
+      row = newRow(key, name, this.#program)
       this.#rows.set(name, row)
       this.#attempt?.newRows.push(row)
       this.#budget.charge(NEW_ROW_WORK)
@@ -421,9 +419,9 @@ export class Draft {
   }
 
   #current(row: Row): DraftEntry | null {
-    if (row.written !== undefined) return row.written
-    const stored = this.#stored(row)
-    return this.#isFlushed(row, stored) ? null : stored
+    const entry = row.written === undefined ? this.#stored(row) : row.written
+    inheritClass(row)
+    return row.written === undefined && this.#isFlushed(row, entry) ? null : entry
   }
 
   #isFlushed({ key }: Row, entry: DraftEntry | null): boolean {
@@ -442,8 +440,7 @@ export class Draft {
       entry === null || this.#host.large
         ? entry
         : draftEntry(HeadValue.wrap(entry.value), entry.expiresAt, entry.pinned)
-    // A command that reads a kept entry and then changes it, such as INCR or SET with XX, leaves it kept.
-    if (entry?.entryClass === 'kept') row.entryClass ??= 'keptIfSmall'
+    if (row.earlierValue === undefined) row.earlierClass = entry?.entryClass
     this.#attempt?.readRows.push(row)
     if (row.stored !== null) this.#foundBytes += sizeOf(row.stored) + ENTRY_BYTES
     return row.stored

@@ -1,6 +1,6 @@
 // The entry at a collection's own key: `header | seed u32 | nextPage u48 | rootLength u32 | root | trailer`.
 //
-// Within a program, a head is an immutable object in its entry (`HeadValue`). No object outlives its program. A large program decodes a
+// Within a program, a head is an immutable object in its entry (`HeadValue`). No object outlives its draft. A large program decodes a
 // stored head at each use, to save memory.
 //
 // Pages stay bytes, so each XADD or push to a collection with pages copies a leaf and the pages above it. Mutable page objects would save
@@ -13,6 +13,7 @@ import {
   decodeCollectionHeader,
   isCollectionHead,
   isLargeValueHead,
+  pageBytesAt,
   type Value,
   writeCollectionHeader,
 } from '@quorate/protocol'
@@ -96,6 +97,11 @@ export class HeadValue {
 
   get bytes(): Buffer {
     return (this.#bytes ??= encodeHead(this.#decoded))
+  }
+
+  /** Neither encodes nor decodes the head. */
+  get pageBytes(): number {
+    return this.#head?.pages.bytes ?? pageBytesAt(this.bytes)
   }
 
   get #decoded(): Head {

@@ -185,15 +185,15 @@ function isPlain(addition: Addition, command: ProgramCommand): boolean {
   return addition.type !== 'zset' || (command.argv[MEMBERS_AT]?.[0] ?? 0) < FIRST_LETTER
 }
 
-/** Returns true if both have the same key, name and database. The key comes first, because neighbours differ most often in it. */
-function hasSameTarget(first: ProgramCommand, other: ProgramCommand | undefined): other is ProgramCommand {
-  return (
-    other !== undefined &&
-    isEqual(first.argv[1], other.argv[1]) &&
-    isEqual(first.argv[0], other.argv[0]) &&
-    first.database === other.database
-  )
-}
+export const hasSameKey = (
+  first: ProgramCommand,
+  other: ProgramCommand | undefined,
+): other is ProgramCommand =>
+  other !== undefined && isEqual(first.argv[1], other.argv[1]) && first.database === other.database
+
+/** Returns true if both have the same key and name. The key comes first, because neighbours differ most often in it. */
+const hasSameTarget = (first: ProgramCommand, other: ProgramCommand | undefined): other is ProgramCommand =>
+  hasSameKey(first, other) && isEqual(first.argv[0], other.argv[0])
 
 /** Keys often share a long prefix, so the last bytes are compared first. */
 function isEqual(left: Buffer = NO_BYTES, right: Buffer = NO_BYTES): boolean {

@@ -111,7 +111,7 @@ export class ProgramExecution {
       this.#budget = previous.#budget
       this.#budget.spent = 0
       this.#draft = previous.#draft
-      this.#draft.accesses = 0
+      this.#draft.beginProgram()
     }
     this.#earlierBytes = previous === null ? null : this.#draft.bytes
     this.#earlierTouchedBytes = this.#draft.touchedBytes

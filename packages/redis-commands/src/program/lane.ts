@@ -1,9 +1,9 @@
 // Runs neighbouring programs of a bundle in one draft, so that they read and encode each row once, and share one admission and one list of
 // effects (docs/internals/programs.md, "Lanes"). Each program keeps its own reply, seed and limit of work.
 import { scriptLimits } from '@quorate/lua'
-import { compareBytes } from '../formats/byte-ranges.ts'
 import type { ProgramHost, ProgramOutcome } from '../host.ts'
 import { commandNameOf } from '../table.ts'
+import { hasSameKey } from './additions.ts'
 import { BODY_BYTES_PER_WORK, decodeProgram, type ProgramBody, type ProgramCommand } from './body.ts'
 import { type ExecutionDeps, ProgramExecution, SHARED_BYTES_MAX } from './execution.ts'
 import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
@@ -127,12 +127,6 @@ function additionOf(body: ProgramBody): ProgramCommand | null {
   const [command] = body.commands
   if (command === undefined || body.commands.length > 1 || !mayShare(body)) return null
   return additions.has(commandNameOf(command.argv)) ? command : null
-}
-
-function hasSameKey({ database, argv: [, key] }: ProgramCommand, other: ProgramCommand | undefined): boolean {
-  const otherKey = other?.argv[1]
-  if (key === undefined || otherKey === undefined || database !== other?.database) return false
-  return key.length === otherKey.length && compareBytes(key, otherKey) === 0
 }
 
 function joined(members: readonly [Member, ...Member[]]): ProgramBody {

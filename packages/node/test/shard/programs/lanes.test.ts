@@ -14,7 +14,13 @@ import { WorkStopwatch } from '../../../src/base/stopwatch.ts'
 import { BatchShard } from '../../support/batch-shard.ts'
 
 const runner = new ProgramRunner()
-const settings = { random: () => 0.5, pageBytes: 128, collectionBytesMax: Infinity }
+// Collections with pages need different ids.
+let draw = 0
+const settings = {
+  random: () => (draw = (draw + Math.SQRT2) % 1),
+  pageBytes: 128,
+  collectionBytesMax: Infinity,
+}
 const caller = {
   may: (_, key) => !Buffer.from(key).includes('secret'),
   receivers: ({ channel }) => Number(channel.length > 3),
@@ -54,6 +60,8 @@ const entryOf = (shard: BatchShard, name: string) => {
   const key = storedKey(0, Buffer.from(`{t}${name}`))
   return shard.state.programRows().read(key, key.toString('latin1'))
 }
+const protectionIn = (shard: BatchShard) =>
+  ['s', 'h', 'z', 'l'].map((name) => [entryOf(shard, name)?.pinned, entryOf(shard, name)?.entryClass])
 
 const key = fc.constantFrom('@s', '@h', '@z', '@z', '@l', '@secret')
 const member = fc.nat(40).map((number) => `member-${number}`)
@@ -75,6 +83,11 @@ const templates = [
   'incr K',
   'append K M',
   'exists K',
+  'set K M nx',
+  'rename @s @l',
+  'copy K @s replace',
+  script("return redis.call('zadd', KEYS[1], 1, 'M')", '@z'),
+  script("return redis.call('set', KEYS[1], string.rep('M', 200))"),
   script("return redis.call('incr', KEYS[1]) + math.random(1000)"),
   script("redis.call('del', KEYS[1]) error('M')", 'K'),
   script("redis.call('set', KEYS[1], 2) return redis.call('publish', 'c', 'M')"),
@@ -127,7 +140,7 @@ it('lanes give the replies and leave the data of their programs run singly', asy
         seen.shared += results.length - lanesOf(shared)
         expect(results).toEqual(waiting.splice(0, results.length).flatMap((one) => single.run([one])))
         expect(shared.run([part(READ_ALL)])).toEqual(single.run([part(READ_ALL)]))
-        expect(entryOf(shared, 's')?.pinned).toBe(entryOf(single, 's')?.pinned)
+        expect(protectionIn(shared)).toEqual(protectionIn(single))
       }
       expect(shared.reserved).toBe(0)
       seen.fetches += shared.fetches

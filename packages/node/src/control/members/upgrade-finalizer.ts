@@ -67,8 +67,10 @@ export class UpgradeFinalizer {
 
   tick(now: number): void {
     if (!this.#isPending || now < this.#dueAt) return
+    const isLeader = this.#deps.meta.leaderState !== null
+    if (this.#wasAlone && !isLeader && this.#deps.map.map?.nodes.length === 1) return
     this.#age.save()
-    if (this.#deps.meta.leaderState !== null && this.#isDue) void this.#finalize()
+    if (isLeader && this.#isDue) void this.#finalize()
     else this.#scheduleCheck()
   }
 
@@ -96,15 +98,18 @@ export class UpgradeFinalizer {
     let answer = await this.#raiseIfDue()
     while (answer?.ok === false && answer.code === 'STALE') answer = await this.#raiseIfDue()
     if (answer?.ok === true) this.#deps.event({ code: 'level_raised', to: this.#deps.level.supported })
-    this.#scheduleCheck()
+    // A slow disk can delay the first election of a lone node for longer than the router waits.
+    if (answer?.ok === false && answer.code === 'NO_LEADER') this.#dueAt = -Infinity
+    else this.#scheduleCheck()
   }
 
-  /** Returns null if it has not asked for the raise. */
+  /** Returns null if a member is not due. */
   async #raiseIfDue(): Promise<OperationAnswer | null> {
     const { router, level } = this.#deps
     // The change names this view, so it is refused if a hold or a new member comes between the answers and the raise.
     const answer = await router.operate({ do: 'view' })
-    if (!answer.ok || answer.view === null || !(await this.#areAllDue())) return null
+    if (!answer.ok) return answer
+    if (answer.view === null || !(await this.#areAllDue())) return null
     return router.operate({ do: 'change', change: { level: level.supported }, basis: answer.view.basis })
   }
 

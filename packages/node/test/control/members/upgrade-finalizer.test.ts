@@ -205,6 +205,15 @@ describe('the only member of a cluster', () => {
     expect([changes, world.isFinalized]).toEqual([[], true])
   })
 
+  it('finalizes as soon as it has elected itself, if that takes longer than its start waits', async () => {
+    const world = await World.formed(['n1'])
+    const spy = vi.spyOn(OperationRouter.prototype, 'operate')
+    spy.mockResolvedValueOnce({ ok: false, code: 'NO_LEADER', message: 'the disk is slow' })
+    onTestFinished(() => spy.mockRestore())
+    await world.restart('n1', LEVEL, { settings: { finalizeAfterMs: 86_400_000 } })
+    expect(await world.finalizesWithin(SLACK_MS)).toBe(true)
+  })
+
   it('fails its start if it halts during the raise', async () => {
     const world = await World.formed(['n1'])
     const n1 = world.machine('n1')

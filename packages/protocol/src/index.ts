@@ -416,6 +416,7 @@ export {
   AS_KEPT,
   AS_PLAIN,
   classOrKept,
+  KEPT_BYTES_MAX,
   keptIfSmall,
   onlyClassOf,
   AS_LOADED,

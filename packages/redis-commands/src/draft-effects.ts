@@ -3,12 +3,14 @@ import {
   type Effect,
   type EntryClass,
   isCollectionHead,
+  KEPT_BYTES_MAX,
   keptIfSmall,
   pageBytesAt,
   type Value,
 } from '@quorate/protocol'
 import { plainValueOf } from './draft-entry.ts'
 import type { Row } from './draft-rows.ts'
+import { EditedValue } from './formats/edited-value.ts'
 import { HeadValue } from './formats/head.ts'
 
 /** Returns the class that the row has with this value. A program that does not replace the value leaves the class as it is. */
@@ -17,6 +19,7 @@ function classOf({ entryClass, earlierValue, earlierClass }: Row, value: Value):
   if (entryClass !== 'keptIfSmall') return entryClass
   // A collection is small while its head holds all its members.
   if (value instanceof HeadValue) return value.pageBytes === 0 ? 'kept' : undefined
+  if (value instanceof EditedValue) return value.length <= KEPT_BYTES_MAX ? 'kept' : undefined
   if (value.type === 'integer' || !isCollectionHead(value.bytes)) return keptIfSmall(value)
   return pageBytesAt(value.bytes) === 0 ? 'kept' : undefined
 }

@@ -42,7 +42,7 @@ export {
   type PublishedMessage,
 } from './program/program-reply.ts'
 export { type AggregateKind, ReplyCursor } from './program/reply-cursor.ts'
-export type { LaneOutcome, LaneResult, LaneSharing, NextBody } from './program/lane.ts'
+export type { LaneOutcome, LaneResult, LaneSharing, BodyAt } from './program/lane.ts'
 export { ProgramRunner } from './program/runner.ts'
 export * from './reply.ts'
 export { declaresNoWrites, evalCommands, type EvalSpec, parseKeyCount, type Script } from './scripts/eval.ts'

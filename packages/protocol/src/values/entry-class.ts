@@ -21,11 +21,11 @@ export const AS_KEPT: EntryClassOption = { [ENTRY_CLASS]: 'kept' }
 export const AS_PLAIN: object = { [ENTRY_CLASS]: undefined }
 
 /** Locks, claims, counters and records fit into this size. Most cached pages and rows do not. */
-const SMALL_BYTES_MAX = 1_024
+export const KEPT_BYTES_MAX = 1_024
 
 /** Returns the class of a value whose write depends on what was stored, and which therefore is probably no copy of something else. */
 export const keptIfSmall = (value: Value): EntryClass | undefined =>
-  value.type === 'integer' || value.bytes.length <= SMALL_BYTES_MAX ? 'kept' : undefined
+  value.type === 'integer' || value.bytes.length <= KEPT_BYTES_MAX ? 'kept' : undefined
 
 /** Like `keptIfSmall`, unless the options of the write ask for a class, or for none. */
 export const classOrKept = (options: object, value: Value): EntryClass | undefined =>

@@ -14,8 +14,8 @@ import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
  */
 export type LaneSharing = 'all' | 'additions'
 
-/** Returns the bodies of the programs that may run, in their order, and then null. */
-export type NextBody = () => Uint8Array | null
+/** Returns the body of the program at this place in the lane, or null if the lane must end before it. */
+export type BodyAt = (offset: number) => Uint8Array | null
 
 export interface LaneResult {
   readonly reply: Uint8Array
@@ -40,19 +40,20 @@ interface Member {
 export class ProgramLane {
   readonly #deps: ExecutionDeps
   readonly #host: ProgramHost
-  readonly #nextBody: NextBody
+  readonly #bodyAt: BodyAt
   readonly #results: LaneResult[] = []
   #last: ProgramExecution | null = null
   #work = 0
   /** The size of the bodies that were decoded, and of the replies. */
   #bytes = 0
+  #decodedCount = 0
   /** The program after those that have begun, if it was decoded. */
   #ahead: Member | null = null
 
-  constructor(deps: ExecutionDeps, nextBody: NextBody, host: ProgramHost) {
+  constructor(deps: ExecutionDeps, bodyAt: BodyAt, host: ProgramHost) {
     this.#deps = deps
     this.#host = host
-    this.#nextBody = nextBody
+    this.#bodyAt = bodyAt
   }
 
   get work(): number {
@@ -80,8 +81,9 @@ export class ProgramLane {
 
   #peek(): Member | null {
     if (this.#ahead !== null) return this.#ahead
-    const encoded = this.#nextBody()
+    const encoded = this.#bodyAt(this.#decodedCount)
     if (encoded === null) return null
+    this.#decodedCount += 1
     this.#bytes += encoded.length
     return (this.#ahead = { body: decodeProgram(encoded), bytes: encoded.length })
   }

@@ -5,7 +5,7 @@ import { ErrorReply } from '../reply.ts'
 import { ScriptLru } from '../scripts/script-lru.ts'
 import { BODY_BYTES_PER_WORK, decodeProgram, type ProgramBody } from './body.ts'
 import { ProgramExecution } from './execution.ts'
-import { ProgramLane, type LaneOutcome, type LaneSharing, type NextBody } from './lane.ts'
+import { ProgramLane, type LaneOutcome, type LaneSharing, type BodyAt } from './lane.ts'
 import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
 
 /** The size of the script cache (32 MiB). An evicted script costs its next caller one extra round trip. */
@@ -58,12 +58,8 @@ export class ProgramRunner {
   }
 
   /** Runs the first programs of a bundle together. Returns only the wasted work if one of them cannot run, which `run` then reports. */
-  *runLane(
-    nextBody: NextBody,
-    sharing: LaneSharing,
-    host: ProgramHost,
-  ): Generator<void, LaneOutcome | number> {
-    const lane = new ProgramLane(this.#deps, nextBody, host)
+  *runLane(bodyAt: BodyAt, sharing: LaneSharing, host: ProgramHost): Generator<void, LaneOutcome | number> {
+    const lane = new ProgramLane(this.#deps, bodyAt, host)
     try {
       return yield* lane.run(sharing)
     } catch {

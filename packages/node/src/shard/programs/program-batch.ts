@@ -354,8 +354,7 @@ export class ProgramBatch {
     view: ProgramView,
   ): Steps<LaneOutcome | null> {
     const { runner, sharingIn } = this.#deps
-    let offset = 0
-    const run = runner.runLane(() => results.inLane(offset++)?.body ?? null, sharingIn(slot), view)
+    const run = runner.runLane((offset) => results.inLane(offset)?.body ?? null, sharingIn(slot), view)
     const earlierUs = stopwatch?.us ?? 0
     const outcome = yield* this.#drive(run, stopwatch, view)
     if (typeof outcome === 'number') {

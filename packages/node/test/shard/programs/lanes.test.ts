@@ -10,6 +10,7 @@ import {
 import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Draft } from '../../../../redis-commands/src/draft.ts'
+import { EditedValue } from '../../../../redis-commands/src/formats/edited-value.ts'
 import { WorkStopwatch } from '../../../src/base/stopwatch.ts'
 import { BatchShard } from '../../support/batch-shard.ts'
 
@@ -109,6 +110,8 @@ const programs = fc.array(
     ),
     seed: fc.nat(1_000),
     isTransaction: fc.nat(9).map((number) => number === 5),
+    isSkipped: fc.nat(19).map((number) => number === 5),
+    isElsewhere: fc.nat(19).map((number) => number === 5),
   }),
   { minLength: 20, maxLength: 80 },
 )
@@ -134,11 +137,15 @@ it('lanes give the replies and leave the data of their programs run singly', asy
     fc.boolean(),
     (given, sharing, isCold) => {
       const [shared, single] = [Object.assign(newShard(), { sharing, isCold }), newShard()]
-      const waiting = given.map(({ text, ...body }) => part(text, body))
+      const waiting = given.map(({ text, isElsewhere, ...body }) =>
+        isElsewhere ? { ...part('incr {u}n', body), key: '{u}' } : part(text, body),
+      )
       while (waiting.length > 0) {
         const [results] = shared.run([waiting.slice(0, 30)])
         seen.shared += results.length - lanesOf(shared)
-        expect(results).toEqual(waiting.splice(0, results.length).flatMap((one) => single.run([one])))
+        expect(results).toEqual(
+          waiting.splice(0, results.length).flatMap((one) => (one.isSkipped ? [null] : single.run([one]))),
+        )
         expect(shared.run([part(READ_ALL)])).toEqual(single.run([part(READ_ALL)]))
         expect(protectionIn(shared)).toEqual(protectionIn(single))
       }
@@ -202,6 +209,16 @@ it('a skipped program ends a lane, and an incomplete one holds back the program 
   expect(shard.run([[halfRun, part('incr @s', { followsPrevious: true })]])).toEqual([[[4], null]])
 })
 
+it('a skipped program also ends a lane of additions, so that no reply moves to its place', () => {
+  const bundle = [
+    part('rpush @l a'),
+    part('rpush @l b'),
+    part('rpush @l c', { isSkipped: true }),
+    part('rpush @l d'),
+  ]
+  expect(newShard().run([bundle])).toEqual([[[1], [2], null, [3]]])
+})
+
 it('the programs of a lane that is not admitted run singly', () => {
   const shard = newShard(({ bytes }) => (bytes > 1_000 ? 'databaseFull' : undefined))
   const bundle = [part('incr @n'), part(`set @large ${'x'.repeat(2_000)}`), part('incr @n')]
@@ -231,6 +248,16 @@ it('an endless loop is not taken for a large script because of what an earlier p
   expect(shard.run([[part('strlen @large'), part(script('while true do end'))]])).toEqual([
     [[300_000], ['-ERR']],
   ])
+})
+
+it('the scripts of a lane that edit a long string copy it once', () => {
+  const shard = newShard()
+  shard.run([part(`set @s ${'x'.repeat(100_000)}`)])
+  const joined = vi.spyOn(EditedValue.prototype, 'bytes', 'get')
+  onTestFinished(() => joined.mockRestore())
+  const edit = part(script("return redis.call('setrange', KEYS[1], 7, 'y')"))
+  shard.run([[edit, edit, edit]])
+  expect([lanesOf(shard), new Set(joined.mock.contexts).size]).toEqual([1, 1])
 })
 
 it('at a quota, a leading deletion takes no addition along', () => {

@@ -2,7 +2,7 @@
 // commits, whose cost is most of the cost of a command (docs/internals/redis-port.md, "Batches").
 import { Pacer, type PacerDeps, type Timer, type Timers } from '@quorate/runtime'
 
-/** A call waits at most this long for the previous batch, so a slow script, a cold row or an outage holds up only its own batch. */
+/** A call waits at most this long for a batch to end, so a slow script, a cold row or an outage holds up only its own batch. */
 export const WAIT_MS_MAX = 5
 /** A batch of this many calls does not wait, because a larger one would save little, and would leave the node idle meanwhile. */
 const CALLS_ENOUGH = 128

@@ -51,8 +51,8 @@ interface Proposal {
   readonly term: number
   readonly section: Buffer
   readonly calls: readonly CallInSlot[]
-  /** For each request, the numbers of its programs that ran and of its views. */
-  readonly requests: readonly { readonly programs: number; readonly views: number }[]
+  /** For each request, its programs that ran, and the number of its views. A lane has one view. */
+  readonly requests: readonly { readonly calls: readonly CallInSlot[]; readonly views: number }[]
 }
 
 interface Group {
@@ -66,7 +66,8 @@ export class CommandLog {
   readonly counts = {
     'native writes in order': 0,
     'bundles of 8 programs or more': 0,
-    'bundles with fewer views than programs': 0,
+    'bundles with a lane': 0,
+    'bundles with a lane of several keys': 0,
     'watched entries with several calls': 0,
     'unwatched entries with several calls': 0,
   }
@@ -92,7 +93,7 @@ export class CommandLog {
       const last = typeof logged === 'string' ? undefined : logged.at(-1)?.logged
       const [body, result] = [bodies[at] ?? null, last?.result ?? null]
       const calls = last === undefined || body === null ? [] : callsOf(body, result, last.slot)
-      return { calls, programs: calls.length, views: views.length }
+      return { calls, views: views.length }
     })
     const [effects] = decodeSections(section)
     if (effects?.kind !== 'effects') return
@@ -140,9 +141,12 @@ export class CommandLog {
         one.section.equals(payload.subarray(0, one.section.length)),
     )
     group.proposals = group.proposals.filter((one) => one.index > index)
-    for (const { programs, views } of proposal?.requests ?? []) {
-      if (programs >= 8) this.counts['bundles of 8 programs or more'] += 1
-      if (views < programs) this.counts['bundles with fewer views than programs'] += 1
+    for (const { calls, views } of proposal?.requests ?? []) {
+      const keys = calls.map(({ commands }) => commands[0]?.[1])
+      if (calls.length >= 8) this.counts['bundles of 8 programs or more'] += 1
+      if (views < calls.length) this.counts['bundles with a lane'] += 1
+      if (views < keys.filter((key, at) => key !== keys[at - 1]).length)
+        this.counts['bundles with a lane of several keys'] += 1
     }
     return proposal?.calls ?? []
   }

@@ -1,8 +1,8 @@
 // Many connections send random commands on a few keys at the same moment, so that they share bundles. `../check/serial-order.ts` compares
 // their replies with those of the commands run singly.
 //
-// A run begins without watchers and far from any quota, because a leader may share more work then. Watchers and tracking connections
-// join later, and then a ballast fills the database at the plain port, if the run has a size limit.
+// Watchers and tracking connections join only later, because a leader may share more work without them. If the run has a size limit, a
+// ballast later fills the database at the plain port. That limit is so low that its lanes hold only additions from the start.
 import { PINNED_DATABASE_FRACTION, slotOf } from '@quorate/protocol'
 import type { CommandLog, LoggedCall, SlotEntry, Words } from '../check/command-log.ts'
 import { checkSerialOrder, type SentCommand } from '../check/serial-order.ts'
@@ -49,7 +49,7 @@ const ABANDONED_SHARE = 0.03
 /** The range of the numbers of answered bursts after which the watchers join, and after which the database is filled. */
 const CHANGE_AFTER_BURSTS = [5, 30] as const
 /** A port gathers only for a constant number of clients, and notices its load only after a tenth of a second. */
-const ROUNDS = { connections: 8, count: 120, enough: 300, delayedEvery: 4, laterShare: 0.05 }
+const ROUNDS = { connections: 8, count: 300, delayedEvery: 4, laterShare: 0.05 }
 const REFILL_SHARE = 0.1
 /** One wrong effect usually spoils all later replies, so only the first violations are kept. */
 const VIOLATIONS_MAX = 5
@@ -117,6 +117,7 @@ class SerialOrderLoad implements Load {
   #clients: Clients[] = []
   /** A burst would change the number of a port's clients, so none goes to the node of the rounds. */
   #nodeOfRounds: string | null = null
+  #hasRunAllRounds = false
 
   constructor(context: WorkloadContext, ports: RedisPorts, log: CommandLog) {
     const { random, maxBytes = 0 } = context
@@ -175,14 +176,12 @@ class SerialOrderLoad implements Load {
     const required = [
       'replies compared',
       'bundles of 8 programs or more',
-      'bundles with fewer views than programs',
-      // Faults and slow disks can leave too few rounds for the port to notice its load.
-      ...(this.#counts['rounds answered'] >= ROUNDS.enough ? ['gathered batches'] : []),
+      'bundles with a lane',
+      // Faults and slow disks can leave too few rounds in a row for the port to notice its load.
+      ...(this.#hasRunAllRounds ? ['gathered batches'] : []),
       'unwatched entries with several calls',
       'watched entries with several calls',
-      ...(this.#spaces.some(({ quotaBytes }) => quotaBytes < Infinity)
-        ? ['commands refused for the quota']
-        : []),
+      this.#hasQuota ? 'commands refused for the quota' : 'bundles with a lane of several keys',
     ]
     return required.flatMap((name) => requireCoverage((tally[name] ?? 0) > 0, NAME, `the run had no ${name}`))
   }
@@ -191,9 +190,16 @@ class SerialOrderLoad implements Load {
     return { ...this.#counts, ...this.#log.counts, 'gathered batches': this.#ports.gatheredBatches }
   }
 
+  get #hasQuota(): boolean {
+    return this.#spaces.some(({ quotaBytes }) => quotaBytes < Infinity)
+  }
+
   get #hasWatchers(): boolean {
-    const hasRunUnwatched = this.#log.counts['unwatched entries with several calls'] > 0
-    return hasRunUnwatched && this.#counts['bursts answered'] >= this.#watchedFrom
+    const { counts } = this.#log
+    const unwatched = this.#hasQuota
+      ? counts['unwatched entries with several calls']
+      : counts['bundles with a lane of several keys']
+    return unwatched > 0 && this.#counts['bursts answered'] >= this.#watchedFrom
   }
 
   /** The check reads the events from the log, so the watchers only have to make the shards keep them. */
@@ -236,11 +242,13 @@ class SerialOrderLoad implements Load {
       const additions = Array.from({ length: ROUNDS.connections / 2 }, () => this.#commands.anyAddition())
       return this.#sendAll(worker, target, alone(additions))
     }
-    for (let round = 1; round <= ROUNDS.count && this.#ports.gatheredBatches === before; round += 1) {
+    const isDone = (): boolean => this.#ports.gatheredBatches > before || this.#ending.signal.aborted
+    for (let round = 1; round <= ROUNDS.count && !isDone(); round += 1) {
       // Calls that arrive together make no batch wait, and calls that always arrive apart make the batches overlap.
       const delayMs = round % ROUNDS.delayedEvery === 0 ? random.between(0.1, 1) : 0
       if ((await Promise.all([sendHalf(0), sendHalf(delayMs)])).includes(false)) break
       this.#counts['rounds answered'] += 1
+      this.#hasRunAllRounds ||= round === ROUNDS.count
     }
     this.#nodeOfRounds = null
   }

@@ -311,9 +311,10 @@ class SeedRun {
   }
 
   #needsHealedLoad(): boolean {
-    // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
     // With `grow`, the load has already continued until the end of the drains.
-    if (this.#plan.programSlots !== undefined || this.#growth !== null) return false
+    if (this.#growth !== null) return false
+    // The final writes of workloads with programs already show that the cluster has healed.
+    if (this.#plan.programSlots !== undefined) return this.#checkWorkloadFloors().length > 0
     // The other loads without `combined` are expensive, so they continue only if faults have kept them from their minimum.
     return !hasOwnLoad(this.#plan) || !this.#hasDoneEnough()
   }

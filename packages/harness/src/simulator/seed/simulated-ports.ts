@@ -159,8 +159,13 @@ export class SimulatedPorts implements RedisPorts {
 
   #pacingOf(name: string, clock: Clock): Omit<PacerDeps, 'timers'> {
     const now = (): number => clock.monotonicMs()
+    // The threads are saturated until a batch has gathered, so that no run lacks one by chance.
+    const usage = {
+      ...portUsage,
+      draw: (random: SeededRandom): number => (this.gatheredBatches === 0 ? 1 : portUsage.draw(random)),
+    }
     const load = this.#hasCpuLoad
-      ? simulatedCpuUsage(this.#world.seed, `${name}/port/${this.#opened}`, now, portUsage)
+      ? simulatedCpuUsage(this.#world.seed, `${name}/port/${this.#opened}`, now, usage)
       : undefined
     return { now, idleMs: () => idleMsOf(clock, load), gathered: () => void (this.gatheredBatches += 1) }
   }

@@ -392,7 +392,11 @@ export class Draft {
 
   #row(key: Buffer): Row {
     const row = this.#recent.find(key) ?? this.#recent.add(key, this.#lookUp(key))
-    if (row.program !== this.#program) continueRow(row, this.#program)
+    if (row.program !== this.#program) {
+      continueRow(row, this.#program)
+      // Each program of a lane earns work for the entries that it uses, as it does alone.
+      this.#foundBytes += sizeOf(row.written ?? row.stored)
+    }
     this.accesses += 1
     this.#budget.charge(ACCESS_WORK)
     return row

@@ -76,7 +76,7 @@ export interface ProgramBatchDeps {
   readonly settings: ProgramSettings
   /** Called for each program that stores a value. */
   readonly admit: (writes: ProgramWrites) => ProgramAdmission
-  /** Returns true if the slot is within its quota after growing by this much. */
+  /** Returns true if the disks are not full, and the slot is within its quota after growing by this much. */
   readonly hasRoom: (slot: number, bytes: number) => boolean
   readonly sharingIn: (slot: number) => LaneSharing
 }

@@ -214,7 +214,8 @@ export class ProgramQueue {
       runner: executor.runner,
       settings: this.#deps.settings(),
       admit: this.#admit,
-      hasRoom: (slot: number, bytes: number): boolean => this.#deps.admission.hasRoom(slot, bytes),
+      hasRoom: (slot: number, bytes: number): boolean =>
+        !this.#isDiskFull && this.#deps.admission.hasRoom(slot, bytes),
       sharingIn: this.#sharingIn,
     }
     const batch = new ProgramBatch(deps, programs, stamp)
@@ -235,7 +236,7 @@ export class ProgramQueue {
   readonly #sharingIn = (slot: number): LaneSharing => {
     const { reportsChanges, admission } = this.#deps
     const isWatched = reportsChanges() || this.#unapplied.entries.some(({ sections }) => sections.setsWatched)
-    return isWatched || this.#isDiskFull || !admission.hasRoom(slot, LANE_GROWTH_MAX) ? 'additions' : 'all'
+    return isWatched || !admission.hasRoom(slot, LANE_GROWTH_MAX) ? 'additions' : 'all'
   }
 
   get #isDiskFull(): boolean {

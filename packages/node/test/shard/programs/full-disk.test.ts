@@ -126,12 +126,12 @@ it('large pops drain a queue that has filled both its shard and the disks', asyn
   expect([world.shard.evictions, halted(world)]).toEqual([0, []])
 })
 
-it('on full disks, a lane holds only additions, so that no deletion pays for the write of another program', async () => {
+it('on full disks, programs share no lane, so that no deletion pays for the write of another program', async () => {
   const world = await startFull(2.9 * MIB)
   const runLane = vi.spyOn(ProgramRunner.prototype, 'runLane')
   onTestFinished(() => runLane.mockRestore())
   await world.wait(world.bundle([1, 2].map(() => ({ key: 'n', program: () => ({}) }))))
-  expect(runLane.mock.calls.map(([, sharing]) => sharing)).toEqual(['additions'])
+  expect(runLane).not.toHaveBeenCalled()
 })
 
 it('moves of all jobs to another key halt no node on full disks', async () => {

@@ -250,6 +250,13 @@ it('an endless loop is not taken for a large script because of what an earlier p
   ])
 })
 
+it('a script earns work for a large value that an earlier program of its lane has read too', () => {
+  const shard = newShard()
+  shard.run([part(`set @s ${'x'.repeat(300_000)}`)])
+  const long = part(script("redis.call('strlen', KEYS[1]) while true do end"))
+  expect(shard.run([[part('strlen @s'), long]])).toEqual([[[300_000], 'tooLarge']])
+})
+
 it('the scripts of a lane that edit a long string copy it once', () => {
   const shard = newShard()
   shard.run([part(`set @s ${'x'.repeat(100_000)}`)])

@@ -4,7 +4,7 @@
 // on the network, the disks and the other processes of the machine. The clients wait for their replies, so their rate shows the answer.
 
 export const WINDOW_MS = 100
-/** A thread that is less busy is not the limit, so its calls never wait. */
+/** A thread that is less busy without gathering is not the limit, so its calls never wait. */
 export const UTILIZATION_MIN = 0.6
 /** One in so many windows tries the choice that seems to be worse. */
 export const TRIAL_PERIOD = 12
@@ -44,9 +44,11 @@ export class GatheringBenefit {
     const ended = this.#window
     const elapsedMs = at - ended.at
     const idleMs = this.#clocks.idleMs()
-    const isBusy = elapsedMs < Infinity && 1 - (idleMs - ended.idleMs) / elapsedMs >= UTILIZATION_MIN
     const latest =
       elapsedMs < 2 * WINDOW_MS ? { rate: ended.calls / elapsedMs, gathers: ended.gathers } : null
+    const utilization = elapsedMs < Infinity ? 1 - (idleMs - ended.idleMs) / elapsedMs : 0
+    // Gathering makes the thread idle, so only a window without it can show that the thread is not the limit.
+    const isBusy = latest?.gathers === true || utilization >= UTILIZATION_MIN
     if (latest !== null && this.#previous?.gathers === !latest.gathers) {
       const logRatio = Math.log(latest.rate / this.#previous.rate) * (latest.gathers ? 1 : -1)
       this.#advantage +=

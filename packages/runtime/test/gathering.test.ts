@@ -2,7 +2,7 @@
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { CLIENTS_MIN, GATHER_MS_MAX, RETURN_MS_MAX } from '../src/gathering.ts'
-import { GatheringBenefit, UTILIZATION_MIN } from '../src/gathering-benefit.ts'
+import { GatheringBenefit, TRIAL_PERIOD, UTILIZATION_MIN, WINDOW_MS } from '../src/gathering-benefit.ts'
 import { VirtualTime } from '../src/memory/virtual-time.ts'
 import { Pacer } from '../src/pacer.ts'
 import { createSeededRandom } from '../src/seeded-random.ts'
@@ -114,4 +114,21 @@ it('batches gather for most of the time exactly while that raises the rate of th
   expect(shareAt(1.25)).toBeGreaterThan(0.8)
   expect(shareAt(0.8)).toBeLessThan(0.25)
   expect(shareAt(1.25)).toBeGreaterThan(0.75)
+})
+
+it('gathering goes on although it makes the thread idle, and ends at the next trial if the thread is idle without it too', () => {
+  const clocks = { nowMs: 0, idleMs: 0 }
+  const benefit = new GatheringBenefit({ now: () => clocks.nowMs, idleMs: () => clocks.idleMs })
+  let gathers = false
+  /** Returns the number of windows that have gathered. */
+  const run = (windows: number, utilizationWithout: number): number =>
+    times(windows, 0).filter(() => {
+      clocks.nowMs += WINDOW_MS
+      clocks.idleMs += WINDOW_MS * (1 - (gathers ? UTILIZATION_MIN / 2 : utilizationWithout))
+      return (gathers = benefit.pays(gathers ? 600 : 500))
+    }).length
+  run(TRIAL_PERIOD, 1)
+  expect(run(10 * TRIAL_PERIOD, 1)).toBe(10 * (TRIAL_PERIOD - 1))
+  run(TRIAL_PERIOD, UTILIZATION_MIN / 2)
+  expect(run(10 * TRIAL_PERIOD, UTILIZATION_MIN / 2)).toBe(0)
 })

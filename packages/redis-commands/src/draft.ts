@@ -394,8 +394,8 @@ export class Draft {
     const row = this.#recent.find(key) ?? this.#recent.add(key, this.#lookUp(key))
     if (row.program !== this.#program) {
       continueRow(row, this.#program)
-      // Each program of a lane earns work for the entries that it uses, as it does alone.
-      this.#foundBytes += sizeOf(row.written ?? row.stored)
+      // Each program of a lane earns work for the entries that it uses, as it does alone. Rewriting one would not raise the peak.
+      this.#foundBytes += sizeOf(row.written ?? row.stored) + sizeOf(row.written)
     }
     this.accesses += 1
     this.#budget.charge(ACCESS_WORK)

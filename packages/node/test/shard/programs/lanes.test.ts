@@ -257,6 +257,11 @@ it('a script earns work for a large value that an earlier program of its lane ha
   expect(shard.run([[part('strlen @s'), long]])).toEqual([[[300_000], 'tooLarge']])
 })
 
+it('a script earns work for rewriting a value that an earlier program of its lane has written', () => {
+  const long = part(script("redis.call('set', KEYS[1], redis.call('get', KEYS[1])) while true do end"))
+  expect(newShard().run([[part(`set @s ${'x'.repeat(200_000)}`), long]])).toEqual([[['OK'], 'tooLarge']])
+})
+
 it('the scripts of a lane that edit a long string copy it once', () => {
   const shard = newShard()
   shard.run([part(`set @s ${'x'.repeat(100_000)}`)])

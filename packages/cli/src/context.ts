@@ -47,6 +47,8 @@ export interface CliContext {
   readonly inputChunks: () => AsyncIterable<Uint8Array>
   /** Aborted by the first Ctrl-C or SIGTERM. */
   readonly signal: AbortSignal
+  /** Resolves with a signal that a second Ctrl-C or SIGTERM aborts. Without this call, a second one ends the process. */
+  readonly secondSignal: () => Promise<AbortSignal>
   readonly screen: Screen
   readonly launch: Launch
   /** Connects to a cluster. Unless `codec` is given, the codec of each value is detected automatically. */

@@ -8,7 +8,7 @@ import type { Mapping } from '../copy/copy-databases.ts'
 import type { CopyFlags } from '../copy/run-copy.ts'
 import { examples } from '../usage/help.ts'
 
-const TIMEOUT_MS = 60_000
+const TIMEOUT_MS = 120_000
 
 export const addCopy: AddCommand = (program, context, finish) => {
   const command = program
@@ -24,6 +24,12 @@ export const addCopy: AddCommand = (program, context, finish) => {
     .option(
       '--mirror',
       "overwrite the keys that differ, then delete the selected keys that only the target has, including entries of Quorate's client in database 0; after the switch, this destroys new data",
+    )
+    .addOption(
+      new Option(
+        '--follow',
+        'mirror, and go on copying the keys that change; stop the writers, then end it with Ctrl-C or SIGTERM, and it exits 0 once the target equals the source',
+      ).conflicts('check'),
     )
     .option(
       '--db <from:to>',
@@ -42,8 +48,11 @@ export const addCopy: AddCommand = (program, context, finish) => {
   }
   addOutputOption(command)
     .addOption(
-      new Option('--timeout <duration>', 'give up if a server is silent for this long')
-        .default(TIMEOUT_MS, '60s')
+      new Option(
+        '--timeout <duration>',
+        'give up if a server is silent, unreachable or failing for this long',
+      )
+        .default(TIMEOUT_MS, '2m')
         .argParser(parseDuration),
     )
     .addHelpText(
@@ -54,10 +63,7 @@ export const addCopy: AddCommand = (program, context, finish) => {
           'quorate copy redis://old:6379 redis://cache1:7450',
           'copy all databases; run it again after an interruption',
         ],
-        [
-          'quorate copy --mirror redis://old:6379 redis://cache1:7450',
-          'bring the changes since the first copy, including deletions',
-        ],
+        ['quorate copy --follow redis://old:6379 redis://cache1:7450', 'copy, and keep up until Ctrl-C'],
         [
           'quorate copy redis://old:6379/0 redis://cache1:7450/1 --prefix bull:',
           'copy queues into database 1',

@@ -1,7 +1,6 @@
 // Chooses the databases of a copy, and runs the passes over them.
-import type { CallOptions } from '@quorate/inspection'
 import { HintedError, UsageError } from '../exit-code.ts'
-import { Database, ScanError } from './database.ts'
+import { Database, type OpeningOptions, ScanError } from './database.ts'
 import { checkDistinct } from './distinct-databases.ts'
 import { ASKED_DATABASES_MAX, findDatabases } from './find-databases.ts'
 import { ALL_KEYS } from './key-selection.ts'
@@ -30,7 +29,7 @@ export interface Mapping {
 export interface Ends {
   readonly from: RedisUrl
   readonly to: RedisUrl
-  readonly call: CallOptions
+  readonly call: OpeningOptions
 }
 
 export interface CheckFindings {
@@ -57,7 +56,7 @@ export function namedMappings({ from, to }: Ends, given: readonly Mapping[]): re
 const sameNumber = (number: number): Mapping => ({ from: number, to: number })
 
 export class DatabaseCopy {
-  readonly #ends: Ends
+  #ends: Ends
   readonly #options: CopyOptions
   readonly #passes: Passes
   readonly warnings: string[] = []
@@ -79,6 +78,7 @@ export class DatabaseCopy {
   /** Chooses the databases and opens each once, so that a wrong number fails before anything is written. */
   async prepare(named: readonly Mapping[] | null): Promise<void> {
     await this.#withPair(named?.[0] ?? { from: 0, to: 0 }, async (pair) => {
+      this.#ends = { ...this.#ends, call: { ...this.#ends.call, waitsForServer: true } }
       await this.#checkServers(pair)
       if (named === null) await this.#chooseDatabases(pair)
       else await this.#warnOfOtherDatabases(pair.source, named)

@@ -5,7 +5,7 @@ import { DATABASES, DATABASES_PER_PORT, prefixOf, storedNumberAdvice } from '@qu
 import { limits, slotOf } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
 import { hashOf } from './key-filter.ts'
-import { isSelected, type PrefixSelection } from './key-selection.ts'
+import { disjointPrefixes, isSelected, type PrefixSelection } from './key-selection.ts'
 import { RedisConnection } from './redis-connection.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
 import {
@@ -20,6 +20,7 @@ import {
 } from './resp.ts'
 import { type Info, parseInfo, readInfo, wasRefused } from './server-info.ts'
 import { isTemporaryKey } from './temporary-key.ts'
+import { untilConnected } from './transient-failures.ts'
 
 const SCAN_COUNT = '1000'
 /** 1 MiB. Several batches are in flight, and each of their commands repeats a key. */
@@ -44,6 +45,11 @@ export interface SlotCommands {
   readonly bytesMax?: number
 }
 
+export interface OpeningOptions extends CallOptions {
+  /** If true, the server has been reached before, so a failure to connect is no mistake of the user, and may pass. */
+  readonly waitsForServer?: boolean
+}
+
 /** The server cannot list all keys of a database. */
 export class ScanError extends HintedError {}
 
@@ -60,7 +66,11 @@ export class Database {
   readonly #others: RedisConnection[] = []
   /** Empty for a single server. */
   readonly #bySlot: RedisConnection[] = []
+  /** The same database, opened again for the scans that this one can no longer serve. */
+  #reopened: Promise<Database> | null = null
   #infos: readonly Info[] = []
+  /** Null for a single server. */
+  #slotMap: string | null = null
   #slotPrefix = ''
   #isSharded = false
 
@@ -72,7 +82,13 @@ export class Database {
     this.name = `${formatAddress(url)}, database ${number}`
   }
 
-  static async open(url: RedisUrl, number: number, call: CallOptions): Promise<Database> {
+  static open(url: RedisUrl, number: number, call: OpeningOptions): Promise<Database> {
+    // Each attempt asks for the slot map again, because a cluster may have replaced the primary that has failed.
+    const attempt = (): Promise<Database> => Database.#open(url, number, call)
+    return call.waitsForServer === true ? untilConnected(attempt, call) : attempt()
+  }
+
+  static async #open(url: RedisUrl, number: number, call: CallOptions): Promise<Database> {
     const database = new Database(url, number, call)
     try {
       await database.#connect(url, call)
@@ -103,23 +119,31 @@ export class Database {
     this.#isSharded = this.field('cluster_enabled') === '1'
     // A port of 0.12.0 would accept 16 to 31, and two numbers could then name one database, in which a mirror would delete.
     if (this.isQuorate && this.number >= DATABASES_PER_PORT) throw noSuchDatabase(this.name, this.number, url)
-    if (this.number !== 0) await this.sendToAll(['SELECT', String(this.number)])
+    if (this.number !== 0) await Promise.all(this.#primaries.map((primary) => primary.select(this.number)))
+    for (const [at, primary] of this.#primaries.entries())
+      if (this.isQuorate) primary.isQuorate = true
+      else primary.firstInfo = this.#infos[at] ?? null
     if (!this.isQuorate) return
     if (this.number !== 0) this.#slotPrefix = prefixOf(this.number).toString('latin1')
-    // Quorate gives the limit and the eviction policy of the selected database. Without a section, its figures can be a second old.
+    await this.refreshInfos()
+  }
+
+  /** Quorate gives the limit and the eviction policy of the selected database. Without a section, its figures can be a second old. */
+  async refreshInfos(): Promise<void> {
     this.#infos = await Promise.all(this.#primaries.map((primary) => readInfo(primary, ['default'])))
   }
 
   /** Opens the further connections that a pass over all keys needs. */
   async openForBulk(): Promise<void> {
     while (this.isQuorate && this.#bySlot.length === 0 && this.#others.length < QUORATE_CONNECTIONS) {
-      const connection = await RedisConnection.open(this.#url, this.#call)
+      const connection = await untilConnected(() => RedisConnection.open(this.#url, this.#call), this.#call)
       this.#others.push(connection)
-      if (this.number !== 0) await connection.send(['SELECT', String(this.number)])
+      if (this.number !== 0) await connection.select(this.number)
     }
   }
 
   async #connectPrimaries(ranges: readonly RespReply[], url: RedisUrl, call: CallOptions): Promise<void> {
+    this.#slotMap = slotMapOf(ranges)
     const byAddress = new Map<string, RedisConnection>()
     for (const [first, last, primary] of ranges.map(listOf)) {
       const [host, port] = listOf(primary)
@@ -138,7 +162,19 @@ export class Database {
       throw new ScanError(`${this.name}: some slots have no node`)
   }
 
-  /** The INFO of each primary, as it was when the database was opened. */
+  get primaryUrls(): RedisUrl[] {
+    return this.#primaries.map(({ url }) => url)
+  }
+
+  /** Resolves with true if a cluster has moved a slot, or replaced a primary, since the database was opened. */
+  async hasOtherPrimaries(): Promise<boolean> {
+    if (this.#slotMap === null) return false
+    return (await this.sendToAll(['CLUSTER', 'SLOTS'])).some(
+      (ranges) => slotMapOf(listOf(ranges)) !== this.#slotMap,
+    )
+  }
+
+  /** The INFO of each primary, in the order of `primaryUrls`, as it was when the database was opened or refreshed. */
   get infos(): readonly Info[] {
     return this.#infos
   }
@@ -249,7 +285,7 @@ export class Database {
   /** Changes the database for `scan` and `hasKeys` only. Resolves with the error if the server refuses, and otherwise with null. */
   async select(number: number): Promise<KeyError | null> {
     try {
-      await this.sendToAll(['SELECT', String(number)])
+      await Promise.all(this.#primaries.map((primary) => primary.select(number)))
       this.#selected = number
       return null
     } catch (error) {
@@ -265,13 +301,10 @@ export class Database {
   }
 
   /** Yields the selected keys, in batches that are not empty. As with any SCAN, a key may come twice. */
-  async *scan({ prefixes, excepted }: PrefixSelection): AsyncGenerator<string[]> {
-    const distinct = [...new Set(prefixes.length === 0 ? [''] : prefixes)]
-    const shortest = distinct.filter(
-      (one) => !distinct.some((other) => other !== one && one.startsWith(other)),
-    )
+  async *scan(selection: PrefixSelection, type?: string): AsyncGenerator<string[]> {
+    const { excepted } = selection
     for (const connection of this.#primaries)
-      for (const prefix of shortest) {
+      for (const prefix of disjointPrefixes(selection)) {
         const match = prefix === '' ? [] : ['MATCH', `${prefix.replaceAll(/[*?[\]\\]/g, String.raw`\$&`)}*`]
         let cursor = '0'
         do {
@@ -279,15 +312,26 @@ export class Database {
             'SCAN',
             cursor,
             ...match,
+            ...(type === undefined ? [] : ['TYPE', type]),
             'COUNT',
             SCAN_COUNT,
           ])
+          // Quorate's cluster port lists the slots that a node has had while the socket was open, so a new socket may miss some.
+          if (connection.hasReconnected && connection.isQuorate && this.#slotMap !== null)
+            return yield* this.#scanAnew(selection, type)
           // The prefix is checked again, so that a server with other rules for patterns cannot widen what a mirror deletes.
           const selected = textsOf(keys).filter((key) => isSelected({ prefixes: [prefix], excepted }, key))
           yield* batchesOf(selected)
           cursor = textOf(next)
         } while (cursor !== '0')
       }
+  }
+
+  async *#scanAnew(selection: PrefixSelection, type?: string): AsyncGenerator<string[]> {
+    this.#reopened ??= Database.open(this.#url, this.number, { ...this.#call, waitsForServer: true })
+    const database = await this.#reopened
+    if (database.#selected !== this.#selected) await database.select(this.#selected)
+    yield* database.scan(selection, type)
   }
 
   /** A refused SCAN ends the copy, because it concerns no single key. */
@@ -308,8 +352,17 @@ export class Database {
 
   close(): void {
     for (const connection of [...this.#primaries, ...this.#others]) connection.close()
+    this.#reopened?.then((database) => database.close()).catch(() => null)
   }
 }
+
+/** It leaves out the hosts, which each node may name differently, and the replicas. */
+const slotMapOf = (ranges: readonly RespReply[]): string =>
+  ranges
+    .map(listOf)
+    .map(([first, last, primary]) => JSON.stringify([first, last, listOf(primary).slice(1, 3)]))
+    .toSorted()
+    .join()
 
 /** Splits the keys of one reply to SCAN, which bounds only their number. */
 export function batchesOf(keys: readonly string[]): string[][] {

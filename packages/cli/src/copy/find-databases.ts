@@ -4,6 +4,7 @@ import { DATABASES_PER_PORT } from '@quorate/redis-commands'
 import { type Database, ScanError } from './database.ts'
 import type { PrefixSelection } from './key-selection.ts'
 import { nullForKeyError } from './resp.ts'
+import { databasesIn } from './server-info.ts'
 
 /** Beyond this many databases, only INFO can name one. Redis has 16 by default. */
 export const ASKED_DATABASES_MAX = 256
@@ -20,9 +21,7 @@ export interface FoundDatabases {
 
 /** Leaves the connections of `server` in another database. */
 export async function findDatabases(server: Database, selection: PrefixSelection): Promise<FoundDatabases> {
-  const inInfo = server.infos
-    .flatMap((info) => [...info.keys()].filter((name) => /^db\d+$/.test(name)))
-    .map((name) => Number(name.slice(2)))
+  const inInfo = databasesIn(server.infos)
   const [withKeys, empty]: [number[], number[]] = [[], []]
   const ask = async (number: number): Promise<void> => {
     const list = !(await isEmptyQuorate(server)) && (await server.hasKeys(selection)) ? withKeys : empty
@@ -41,9 +40,7 @@ export async function findDatabases(server: Database, selection: PrefixSelection
     await ask(next)
   }
   if (server.isQuorate || count === 1) return { withKeys, empty, mayHaveMore: false }
-  for (const number of [...new Set(inInfo)]
-    .filter((one) => one >= next)
-    .toSorted((one, other) => one - other))
+  for (const number of inInfo.filter((one) => one >= next).toSorted((one, other) => one - other))
     // If SELECT is refused, opening this database reports the error.
     if ((await server.select(number)) === null) await ask(number)
     else withKeys.push(number)

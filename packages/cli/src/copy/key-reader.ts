@@ -10,7 +10,7 @@ export interface KeyVisitor {
   /** Resolves with the keys that `paged` has to handle after all. */
   small(values: readonly SmallValue[]): Promise<readonly SourceKey[]>
   /** May be repeated after it has thrown a `ReplyTooLarge`. */
-  paged(described: SourceKey): Promise<void>
+  readonly paged: (described: SourceKey) => Promise<void>
   failed(key: string, error: KeyError): void
 }
 
@@ -27,7 +27,7 @@ const PAGE_REPLY_BYTES_MAX = 67_108_864
 const budget = new Semaphore(BYTES_IN_FLIGHT)
 
 export async function forEachBatch(
-  batches: AsyncGenerator<string[]>,
+  batches: AsyncGenerator<string[]> | Generator<string[]>,
   work: (keys: string[]) => Promise<void>,
 ): Promise<void> {
   const worker = async (): Promise<void> => {

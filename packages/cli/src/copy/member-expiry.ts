@@ -1,16 +1,10 @@
 // Finds members that expire by themselves. A copy would make them permanent, and the comparison would not notice.
 import type { Database } from './database.ts'
 import type { PagedKey } from './page.ts'
-import { type RespCommand, KeyError, textOf, textsOf } from './resp.ts'
-import { numberIn } from './server-info.ts'
+import { type RespCommand, KeyError, textOf, textsOf, UnsupportedKey } from './resp.ts'
 
 /** For each database, whether its server has a command. Each server is asked once, because most have neither of the two commands. */
 const knownCommands = new WeakMap<Database, Map<string | undefined, Promise<boolean>>>()
-
-/** Redis and Valkey count hashes with expiring fields under different names. Only a count of 0 proves that there are none. */
-const mayExpireMembers = ({ infos, number, isQuorate }: Database): boolean =>
-  !isQuorate &&
-  infos.some((info) => numberIn(info.get(`db${number}`), '(?:subexpiry|keys_with_volatile_items)') !== 0)
 
 /** Resolves with the command for the deadlines of this type's members, or with null. `key` is any key of the type. */
 export async function memberExpiryCommandOf(
@@ -18,14 +12,15 @@ export async function memberExpiryCommandOf(
   type: 'hash' | 'set',
   key: string,
 ): Promise<PagedKey['memberExpiryCommand']> {
-  if (!mayExpireMembers(source)) return null
+  // INFO counts such hashes, but a field can get its deadline at any time during the copy.
+  if (source.isQuorate) return null
   if (type === 'hash' && (await hasCommand(source, ['HPEXPIRETIME', key, 'FIELDS', '1', 'field'])))
     return 'HPEXPIRETIME'
   // Dragonfly has this command instead, and lets the members of sets expire too.
   return (await hasCommand(source, ['FIELDTTL', key, 'field'])) ? 'FIELDTTL' : null
 }
 
-/** @throws KeyError if one of these fields of a hash, or members of a set, has a deadline. */
+/** @throws UnsupportedKey if one of these fields of a hash, or members of a set, has a deadline. */
 export async function checkMemberExpiry(
   { source, key, memberExpiryCommand: command }: PagedKey,
   members: readonly RespCommand[],
@@ -37,7 +32,7 @@ export async function checkMemberExpiry(
       ? textsOf(await source.send([command, key, 'FIELDS', String(names.length), ...names]))
       : (await source.pipeline(names.map((name) => [command, key, name]))).map(textOf)
   if (times.some((time) => Number(time) >= 0))
-    throw new KeyError(
+    throw new UnsupportedKey(
       `Quorate does not support the expiry of single ${members[0]?.length === 2 ? 'fields' : 'members'}`,
     )
 }

@@ -1,7 +1,7 @@
 // The unit in which a value is read, written and compared.
 import { taggedEntry } from '@quorate/redis-commands'
 import type { RedisConnection } from './redis-connection.ts'
-import { type RespCommand, KeyError, type RespReply, ReplyTooLarge } from './resp.ts'
+import { type RespCommand, KeyError, type RespReply, ReplyTooLarge, UnsupportedKey } from './resp.ts'
 
 export interface SourcePage {
   /** The number of members in this page. */
@@ -25,6 +25,8 @@ export interface PagedKey {
   readonly replyBytesMax: number
   /** The command that tells the deadlines of members, or null if none of them can have one. */
   readonly memberExpiryCommand: 'HPEXPIRETIME' | 'FIELDTTL' | null
+  /** Called with the number of members in each page that has been handled. */
+  readonly onPage?: (members: number) => void
 }
 
 /** The size that a page, and a transaction at the target, should have. Quorate runs a call of this size as an ordinary program. */
@@ -35,7 +37,7 @@ const MEMBER_BYTES_MAX = 8_388_608 + 65_536 - 64
 
 export function checkMemberSize(bytes: number): void {
   if (bytes > MEMBER_BYTES_MAX)
-    throw new KeyError(`a member has ${bytes} bytes, and Quorate takes 8 MiB (limit: member_bytes)`)
+    throw new UnsupportedKey(`a member has ${bytes} bytes, and Quorate takes 8 MiB (limit: member_bytes)`)
 }
 
 const GROWTH = 1.25
@@ -48,6 +50,12 @@ export const isChangeError = (error: KeyError): boolean =>
   error.message === CHANGED ||
   (['WRONGTYPE', 'NOGROUP'].includes(error.code) && error.message !== taggedEntry.text) ||
   error.isGeneric(/no such key/i)
+
+/** Quorate names the limit in its error. These limits concern the key, whereas the others concern one call. */
+const LIMIT_OF_KEY = /\(limit: (?:collection|member|value)_bytes\)/
+
+export const isUnsupported = (error: KeyError): boolean =>
+  error instanceof UnsupportedKey || error.message === taggedEntry.text || LIMIT_OF_KEY.test(error.message)
 
 export const areEqual = (one: readonly unknown[], other: readonly unknown[]): boolean =>
   one.length === other.length && one.every((item, at) => item === other[at])

@@ -15,6 +15,7 @@ export async function* pagesOf(described: SourceKey): AsyncGenerator<SourcePage>
     if (page.members > 0) pages += 1
     members += page.members
     yield page
+    described.onPage?.(page.members)
   }
   if (type === 'string') return
   if (hasReliableLength(type) && (members < length || members === 0)) throw changedWhileRead()

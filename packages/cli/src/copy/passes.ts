@@ -8,9 +8,10 @@ import { KeySet, limits, mapKeyOf } from '@quorate/protocol'
 import { kindOfKey } from './client-lock.ts'
 import type { Database } from './database.ts'
 import { KeyFilter } from './key-filter.ts'
-import { forEachBatch, visitKeys } from './key-reader.ts'
+import { forEachBatch, type KeyVisitor, visitKeys } from './key-reader.ts'
 import type { PrefixSelection } from './key-selection.ts'
-import { isChangeError } from './page.ts'
+import { MemberProgress } from './large-keys.ts'
+import { isChangeError, isUnsupported } from './page.ts'
 import { differenceOf, pagesOf } from './paged-key.ts'
 import { bytesOf, KeyError } from './resp.ts'
 import { compareSmall, type SmallValue, writeSmall } from './small-values.ts'
@@ -41,6 +42,8 @@ export interface CopyCounts {
   existing: number
   /** The keys that do not fit, or that could not be read or written. */
   skipped: number
+  /** Those of the skipped keys that can never be copied as they are, such as a module's. The others have failed in this run. */
+  unsupported: number
   /** The keys that the comparison found equal. */
   identical: number
   /** The keys that differ, or are missing in the target. */
@@ -53,6 +56,41 @@ export interface CopyCounts {
 
 type Failure = 'skipped' | 'different'
 
+export interface KeyFailure {
+  readonly key: string
+  readonly reason: string
+  /** `changed` means that a program wrote the key while it was read. All kinds but `different` count as skipped. */
+  readonly kind: 'unsupported' | 'failed' | 'changed' | 'different'
+}
+
+export interface PassObserver {
+  readonly failed: (failure: KeyFailure) => void
+  /** Present with `--follow`, which comes back to the keys that differ or change. Those then do not keep a mirror from deleting. */
+  readonly follower?: {
+    readonly hasChanged: (key: string) => boolean
+    readonly sawStream: (key: string) => void
+    /** If it returns true, the passes leave the key alone. */
+    readonly postpones: (described: SourceKey) => boolean
+  }
+}
+
+export const noCounts = (): CopyCounts => ({
+  copied: 0,
+  bytes: 0,
+  existing: 0,
+  skipped: 0,
+  unsupported: 0,
+  identical: 0,
+  different: 0,
+  onlyInTarget: 0,
+  deleted: 0,
+})
+
+export function countFailure(counts: CopyCounts, { kind }: KeyFailure): void {
+  counts[kind === 'different' ? kind : 'skipped'] += 1
+  if (kind === 'unsupported') counts.unsupported += 1
+}
+
 /** Bounds the memory for names. Beyond it, a skipped key is reported again by the comparison. */
 const SKIPPED_BYTES_MAX = 8_388_608
 /** A report shows this much of a name that is too long for Quorate. */
@@ -64,22 +102,14 @@ export const shortName = (key: string): string =>
 const skippedName = (database: number, key: string): string => `${database}:${mapKeyOf(bytesOf(key))}`
 
 export class Passes {
-  readonly counts: CopyCounts = {
-    copied: 0,
-    bytes: 0,
-    existing: 0,
-    skipped: 0,
-    identical: 0,
-    different: 0,
-    onlyInTarget: 0,
-    deleted: 0,
-  }
+  readonly counts: CopyCounts = noCounts()
   /** The numbers of the target's databases that get a list or stream without a deadline, which is probably a queue. */
   readonly databasesWithQueues: Set<number> = new Set()
   /** The keys that a mirror has seen in the source. Null with `--check`, because new keys of a running program would look unlisted. */
   readonly listed: KeyFilter | null
   /** The keys that all scans have listed and that the passes are done with. It only serves to show progress. */
   finishedKeys = 0
+  readonly members: MemberProgress = new MemberProgress()
   /** True if a key was skipped, or could not be compared, because it changed meanwhile. */
   hasSeenWriter = false
   /** With `--check`, the memory for the keys that the target would then hold, except those that it keeps without `--replace`. */
@@ -87,16 +117,16 @@ export class Passes {
   /** With `--check`, the memory for the keys that the target lacks. A key that is overwritten frees about as much as it takes. */
   addedBytes = 0
   readonly #options: CopyOptions
-  readonly #report: (key: string, reason: string) => void
+  readonly #observer: PassObserver
   /** The keys that a mirror has not found equal in its first pass. Null exactly if `listed` is. */
   readonly #unequal: KeyFilter | null
   /** By `skippedName`. */
   readonly #skipped = new Set<string>()
   #skippedBytes = 0
 
-  constructor(options: CopyOptions, report: (key: string, reason: string) => void) {
+  constructor(options: CopyOptions, observer: PassObserver) {
     this.#options = options
-    this.#report = report
+    this.#observer = observer
     const remembers = options.mirrors && !options.isCheck
     this.listed = remembers ? new KeyFilter() : null
     this.#unequal = remembers ? new KeyFilter() : null
@@ -166,6 +196,19 @@ export class Passes {
     })
   }
 
+  /** Mirrors keys that the source has, and compares those that it has written. */
+  async update(pair: DatabasePair, keys: readonly string[]): Promise<void> {
+    const equal = await this.#findEqual(pair, keys)
+    const unequal = keys.filter((key) => !equal.has(key))
+    await this.#write(pair, unequal, true)
+    await this.#compare(pair, unequal, 'different')
+  }
+
+  /** Returns true if the scans of a mirror have certainly missed a key that the source had all along. */
+  wasLeftOut(database: number, key: string): boolean {
+    return this.listed?.mayHave(database, key) === false && this.#observer.follower?.hasChanged(key) !== true
+  }
+
   async #forEachBatch(
     { source, target }: DatabasePair,
     work: (keys: string[]) => Promise<void>,
@@ -178,18 +221,27 @@ export class Passes {
     })
   }
 
+  #visit({ source }: DatabasePair, keys: readonly string[], visitor: KeyVisitor): Promise<void> {
+    const { follower } = this.#observer
+    const paged = async (described: SourceKey): Promise<void> => {
+      if (described.type === 'stream') follower?.sawStream(described.key)
+      if (follower?.postpones(described) !== true) await this.members.track(described, visitor.paged)
+    }
+    return visitKeys(source, keys, { ...visitor, paged })
+  }
+
   /** Skips the keys that the target does not accept. */
   async #splitByPresence(pair: DatabasePair, keys: string[]): Promise<[present: string[], absent: string[]]> {
     const answers = await pair.target.exist(keys)
     for (const [at, answer] of answers.entries())
-      if (answer instanceof KeyError) this.#failed(pair, keys[at] ?? '', 'skipped', answer)
+      if (answer instanceof KeyError) this.failed(pair, keys[at] ?? '', 'skipped', answer)
     return [keys.filter((_, at) => answers[at] === true), keys.filter((_, at) => answers[at] === false)]
   }
 
   /** Counts the keys that stay as the target has them, and skips those that could not have been copied. Resolves with the former. */
   async #countExisting(pair: DatabasePair, keys: readonly string[]): Promise<string[]> {
     const described = await describeKeys(pair.source, keys, (key, error) =>
-      this.#failed(pair, key, 'skipped', error),
+      this.failed(pair, key, 'skipped', error),
     )
     this.counts.existing += described.length
     return described.map(({ key }) => key)
@@ -211,7 +263,7 @@ export class Passes {
       return kind === 'data'
     } catch (error) {
       if (!(error instanceof KeyError)) throw error
-      this.#failed(pair, key, 'skipped', error)
+      this.failed(pair, key, 'skipped', error)
       return null
     }
   }
@@ -223,7 +275,7 @@ export class Passes {
       equal.add(described.key)
       this.#noteQueue(pair, described)
     }
-    await visitKeys(pair.source, keys, {
+    await this.#visit(pair, keys, {
       small: async (values) => {
         const areEqual = await compareSmall(values, pair.target)
         for (const [at, { described }] of values.entries()) if (areEqual[at] === true) add(described)
@@ -239,7 +291,7 @@ export class Passes {
 
   /** A key that cannot be read counts as `failure`. */
   #compare(pair: DatabasePair, keys: readonly string[], failure: Failure): Promise<void> {
-    return visitKeys(pair.source, keys, {
+    return this.#visit(pair, keys, {
       small: async (values) => {
         const areEqual = await compareSmall(values, pair.target)
         // Comparing in pages tells what differs.
@@ -252,7 +304,7 @@ export class Passes {
         if (difference === null) this.counts.identical += 1
         else if (!isExpiring(described.deadline)) this.#fail(pair, described.key, 'different', difference)
       },
-      failed: (key, error) => this.#failed(pair, key, failure, error),
+      failed: (key, error) => this.failed(pair, key, failure, error),
     })
   }
 
@@ -266,10 +318,10 @@ export class Passes {
       for (const [at, { described, bytes }] of values.entries()) {
         const result = results[at]
         if (!(result instanceof KeyError)) count(described, result === true ? bytes : null)
-        else if (!isExpiring(described.deadline)) this.#failed(pair, described.key, 'skipped', result)
+        else if (!isExpiring(described.deadline)) this.failed(pair, described.key, 'skipped', result)
       }
     }
-    return visitKeys(pair.source, keys, {
+    return this.#visit(pair, keys, {
       small: async (values) => {
         if (!replaces || !this.#sparesLocks(pair)) await writeAll(values, replaces)
         else {
@@ -291,7 +343,7 @@ export class Passes {
         const overwrites = replaces && (await this.#mayReplace(pair, described.key))
         if (overwrites !== null) count(described, await writeKey(described, pair.target, overwrites))
       },
-      failed: (key, error) => this.#failed(pair, key, 'skipped', error),
+      failed: (key, error) => this.failed(pair, key, 'skipped', error),
     })
   }
 
@@ -304,7 +356,7 @@ export class Passes {
       this.neededBytes += bytesNeeded(1, described.key.length + bytes)
       measured(described, bytes)
     }
-    return visitKeys(pair.source, keys, {
+    return this.#visit(pair, keys, {
       small: async (values) => {
         for (const { described, bytes } of values) add(described, bytes)
         return []
@@ -318,7 +370,7 @@ export class Passes {
         }
         add(described, bytes)
       },
-      failed: (key, error) => this.#failed(pair, key, 'skipped', error),
+      failed: (key, error) => this.failed(pair, key, 'skipped', error),
     })
   }
 
@@ -333,17 +385,21 @@ export class Passes {
       this.databasesWithQueues.add(target.number)
   }
 
-  #failed(pair: DatabasePair, key: string, failure: Failure, error: KeyError): void {
+  failed(pair: DatabasePair, key: string, failure: Failure, error: KeyError): void {
     // A check runs beside the programs, so a key that changes meanwhile is no finding.
     if (isChangeError(error) && this.#options.isCheck) return
     this.hasSeenWriter ||= isChangeError(error)
-    this.#fail(pair, key, failure, bytesOf(withoutTemporarySuffix(error.message)).toString())
+    const cause = isChangeError(error) ? 'changed' : isUnsupported(error) ? 'unsupported' : 'failed'
+    const reason = bytesOf(withoutTemporarySuffix(error.message)).toString()
+    this.#fail(pair, key, failure === 'skipped' ? cause : failure, reason)
   }
 
-  #fail({ source }: DatabasePair, key: string, failure: Failure, reason: string): void {
-    this.counts[failure] += 1
-    this.#report(shortName(key), `${reason} (database ${source.number})`)
-    if (failure !== 'skipped' || this.#skippedBytes > SKIPPED_BYTES_MAX) return
+  #fail({ source }: DatabasePair, key: string, kind: KeyFailure['kind'], reason: string): void {
+    const failure = { key, kind, reason: `${reason} (database ${source.number})` }
+    const mayPass = kind === 'changed' || kind === 'different'
+    if (!mayPass || this.#observer.follower === undefined) countFailure(this.counts, failure)
+    this.#observer.failed(failure)
+    if (kind === 'different' || this.#skippedBytes > SKIPPED_BYTES_MAX) return
     const name = skippedName(source.number, key)
     this.#skipped.add(name)
     this.#skippedBytes += name.length

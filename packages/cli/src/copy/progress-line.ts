@@ -1,6 +1,7 @@
 // Describes how far a copy is, with its rate and the time that remains.
 import { humanBytes, humanDuration, pluralize } from '@quorate/inspection'
 import { perSecond } from '../operator/sizes.ts'
+import type { MemberCounts } from './large-keys.ts'
 
 export interface CopyProgressStep {
   readonly name: 'connecting' | 'checking' | 'copying' | 'comparing' | 'sweeping'
@@ -20,21 +21,26 @@ const titles: Readonly<Record<CopyProgressStep['name'], string>> = {
   sweeping: 'listing the target (3/3)',
 }
 
-/** `finishedKeys` and `bytes` count from the start of the command. The time is that of the current step. */
-export function progressLine(
-  step: CopyProgressStep,
-  finishedKeys: number,
-  bytes: number,
-  now: number,
-): string {
-  const [done, ms] = [finishedKeys - step.keysBefore, now - step.startedAt]
-  if (done === 0) return titles[step.name]
+/** All of it counts from the start of the command. */
+export interface CopyWork {
+  readonly finishedKeys: number
+  readonly counts: { readonly bytes: number }
+  readonly members: { readonly counts: MemberCounts }
+}
+
+/** The time is that of the current step. Large keys are read beside the others, so the slower of the two decides. */
+export function progressLine(step: CopyProgressStep, work: CopyWork, now: number): string {
+  const [done, ms] = [work.finishedKeys - step.keysBefore, now - step.startedAt]
+  const members = work.members.counts
+  if (done === 0 && members.left === 0) return titles[step.name]
   const isKnown = done < step.keys
+  const membersMs = members.left === 0 ? 0 : (members.ms * members.left) / members.done
+  const leftMs = Math.max(membersMs, isKnown && done > 0 ? (ms * (step.keys - done)) / done : 0)
   const parts = [
     isKnown ? `${done} of ${pluralize(step.keys, 'key')}` : pluralize(done, 'key'),
-    perSecond(done, ms),
-    ...(isKnown ? [`${humanDuration((ms * (step.keys - done)) / done)} left`] : []),
-    ...(step.name === 'copying' || step.name === 'checking' ? [humanBytes(bytes)] : []),
+    members.left > 0 ? `${pluralize(members.left, 'member')} to go` : perSecond(done, ms),
+    ...(isKnown && Number.isFinite(leftMs) ? [`${humanDuration(leftMs)} left`] : []),
+    ...(step.name === 'copying' || step.name === 'checking' ? [humanBytes(work.counts.bytes)] : []),
   ]
   return `${titles[step.name]}: ${parts.join(', ')}`
 }

@@ -1,160 +1,119 @@
-// One pipelined connection to a Redis server. It never reconnects or resends, because a repeated RPUSH would corrupt a list.
-import assert from 'node:assert/strict'
-import { connect, isIP, type Socket } from 'node:net'
-import { checkServerIdentity, connect as connectTls } from 'node:tls'
+// A connection to a Redis server that outlasts its sockets. It repeats the commands that failed for a passing reason, until the timeout.
+//
+// A failed write may have been applied, so every command and transaction of the copy must be safe to repeat. `write-key.ts` shows how
+// that holds for the pages of a list.
 import type { CallOptions } from '@quorate/inspection'
-import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
-import { connectError } from './connect-errors.ts'
+import { RedisSocket } from './redis-socket.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
-import { ReplyParser } from './reply-parser.ts'
-import { binaryOf, type RespCommand, encodeCommand, KeyError, type RespReply } from './resp.ts'
-
-/** 20 MiB, which holds the longest string, or the two largest entries of a stream in the reply of XINFO. */
-const REPLY_BYTES_MAX = 20_971_520
-
-interface Request {
-  readonly count: number
-  readonly bytesMax: number
-  /** Fewer than `count`, while the request is pending. */
-  readonly replies: RespReply[]
-  readonly resolve: (replies: readonly RespReply[]) => void
-  readonly reject: (error: Error) => void
-}
+import { KeyError, type RespCommand, type RespReply } from './resp.ts'
+import { checkSameProcess, type Info, readInfo } from './server-info.ts'
+import { Backoff, isConnectionFailure, isTransient, placesToRepeat } from './transient-failures.ts'
 
 export class RedisConnection {
-  /** The reply to the first PING of a server that cannot save its data. Such a server refuses writes, but serves reads. */
-  writeRefusal: KeyError | null = null
-  readonly #socket: Socket
-  readonly #address: string
-  readonly #parser = new ReplyParser()
-  /** In the order of their replies. */
-  readonly #requests: Request[] = []
-  #unsent = ''
-  #failure: Error | null = null
+  readonly url: RedisUrl
+  /** Set by the owner, once the server has told it. */
+  isQuorate = false
+  /** Set by the owner for a server that can lose its keys in a restart. A new socket must then reach the same process. */
+  firstInfo: Info | null = null
+  /** True once a socket has been replaced. */
+  hasReconnected = false
+  readonly #call: CallOptions
+  #socket: RedisSocket
+  /** The attempt to replace `#socket`, which all waiting requests share. */
+  #reconnecting: Promise<void> | null = null
+  /** The database that a new socket must select. */
+  #database = 0
+  #isClosed = false
 
-  private constructor(url: RedisUrl, { timeout, signal }: CallOptions) {
-    this.#address = formatAddress(url)
-    this.#socket = openSocket(url)
-    const interrupt = (): void => this.#fail('interrupted')
-    signal.addEventListener('abort', interrupt)
-    this.#socket
-      .setNoDelay()
-      .setTimeout(timeout)
-      .on('timeout', () => {
-        const cause = this.#socket.connecting ? { code: 'ETIMEDOUT' } : undefined
-        if (this.#requests.length > 0) this.#fail(`no reply within ${timeout / 1_000} s`, cause)
-        // A server with the setting `timeout` closes idle connections, and a primary of a cluster is idle while another one is scanned.
-        else this.send(['PING']).catch(() => null)
-      })
-      .on('error', (error: NodeJS.ErrnoException) =>
-        this.#fail(error.message.trim() || String(error.code), error),
-      )
-      .on('close', () => {
-        signal.removeEventListener('abort', interrupt)
-        this.#fail('the server closed the connection')
-      })
-      .on('data', (chunk: Buffer) => {
-        try {
-          for (const reply of this.#parser.push(chunk)) this.#receive(reply)
-        } catch (error) {
-          this.#fail(messageOf(error))
-        }
-      })
+  private constructor(url: RedisUrl, call: CallOptions, socket: RedisSocket) {
+    this.url = url
+    this.#call = call
+    this.#socket = socket
   }
 
-  /** Connects and authenticates. */
+  /** Makes one attempt, so that a wrong address fails at once. */
   static async open(url: RedisUrl, call: CallOptions): Promise<RedisConnection> {
-    call.signal.throwIfAborted()
-    const { user, password } = url
-    const connection = new RedisConnection(url, call)
-    try {
-      const secrets = password === null ? [] : user === '' ? [password] : [user, password]
-      const [login] =
-        secrets.length === 0 ? [] : await connection.pipeline([['AUTH', ...secrets.map(binaryOf)]])
-      // A lone name may be a user, as in `redis://default@HOST`, so go on if the server needs no password. redis-cli does the same.
-      if (login instanceof KeyError && !url.hasLoneName) throw login
-      const [pong] = await connection.pipeline([['PING']])
-      if (login instanceof KeyError && pong instanceof KeyError && pong.code === 'NOAUTH') throw login
-      if (!(pong instanceof KeyError)) return connection
-      if (pong.code === 'MISCONF') connection.writeRefusal = pong
-      // An ACL or a proxy may allow reads, and not PING.
-      else if (pong.code !== 'NOPERM' && !pong.isGeneric(/unknown command/i)) throw pong
-      return connection
-    } catch (error) {
-      connection.close()
-      throw connectError(url, error)
-    }
+    return new RedisConnection(url, call, await RedisSocket.open(url, call))
+  }
+
+  get writeRefusal(): KeyError | null {
+    return this.#socket.writeRefusal
+  }
+
+  /** Call it only while no request is pending, because a repeated request would run in the new database. */
+  async select(database: number): Promise<void> {
+    await this.send(['SELECT', String(database)])
+    this.#database = database
   }
 
   /** Resolves with the reply, and rejects with an error reply. */
-  async send(command: RespCommand, bytesMax: number = REPLY_BYTES_MAX): Promise<RespReply> {
+  async send(command: RespCommand, bytesMax?: number): Promise<RespReply> {
     const [reply = null] = await this.pipeline([command], bytesMax)
     if (reply instanceof KeyError) throw reply
     return reply
   }
 
-  /** Sends the commands with no others between them. Resolves with their replies, including errors. `bytesMax` bounds them all together. */
-  pipeline(
-    commands: readonly RespCommand[],
-    bytesMax: number = REPLY_BYTES_MAX,
-  ): Promise<readonly RespReply[]> {
-    assert(commands.length > 0, 'a request has no command')
-    if (this.#failure !== null) return Promise.reject(this.#failure)
-    if (this.#unsent === '') setImmediate(() => this.#flush())
-    for (const command of commands) this.#unsent += encodeCommand(command)
-    if (this.#requests.length === 0) this.#parser.room = bytesMax
-    return new Promise((resolve, reject) => {
-      this.#requests.push({ count: commands.length, bytesMax, replies: [], resolve, reject })
-    })
+  /**
+   * Resolves with the replies, including the errors that last. `bytesMax` bounds the replies of one attempt together. A repeated command
+   * runs after those behind it, so only the commands of a transaction may depend on each other.
+   */
+  async pipeline(commands: readonly RespCommand[], bytesMax?: number): Promise<readonly RespReply[]> {
+    const backoff = new Backoff(this.#call)
+    const replies: RespReply[] = []
+    let places = [...commands.keys()]
+    for (;;) {
+      const sent = places.map((place) => commands[place] ?? [])
+      const result = await this.#attempt(sent, bytesMax)
+      const failure =
+        result instanceof Error
+          ? result
+          : result.find((one): one is KeyError => isTransient(one, this.isQuorate))
+      if (!(result instanceof Error)) {
+        for (const [at, place] of places.entries()) replies[place] = result[at] ?? null
+        if (failure === undefined) return replies
+        places = placesToRepeat(sent, result, this.isQuorate).map((at) => places[at] ?? 0)
+      }
+      if (!(await backoff.pause())) throw this.#outage(failure)
+    }
   }
 
   close(): void {
-    this.#fail('the connection was closed')
+    this.#isClosed = true
+    this.#socket.close()
   }
 
-  #flush(): void {
-    if (this.#failure === null) this.#socket.write(this.#unsent, 'latin1')
-    this.#unsent = ''
+  async #attempt(commands: readonly RespCommand[], bytesMax?: number): Promise<readonly RespReply[] | Error> {
+    try {
+      if (this.#socket.hasFailed && !this.#isClosed)
+        await (this.#reconnecting ??= this.#reconnect().finally(() => (this.#reconnecting = null)))
+      return await this.#socket.pipeline(commands, bytesMax)
+    } catch (error) {
+      if (!isConnectionFailure(error) || this.#isClosed || this.#call.signal.aborted) throw error
+      return error
+    }
   }
 
-  #receive(reply: RespReply): void {
-    const [request] = this.#requests
-    if (request === undefined) throw new Error('it sent a reply without a request')
-    if (request.replies.push(reply) < request.count) return
-    this.#requests.shift()
-    this.#parser.room = this.#requests[0]?.bytesMax ?? REPLY_BYTES_MAX
-    request.resolve(request.replies)
+  async #reconnect(): Promise<void> {
+    const socket = await RedisSocket.open(this.url, this.#call, this.#database)
+    try {
+      if (this.firstInfo !== null)
+        checkSameProcess(this.url, this.firstInfo, await readInfo(socket, ['server']))
+    } catch (error) {
+      socket.close()
+      throw error
+    }
+    this.hasReconnected = true
+    this.#socket = socket
+    if (this.#isClosed) socket.close()
   }
 
-  #fail(reason: string, cause?: Pick<NodeJS.ErrnoException, 'code'>): void {
-    this.#failure ??= Object.assign(
-      new HintedError(`${this.#address}: ${reason}`, 'run the command again to finish'),
-      { cause },
+  /** It ends the copy, because each further batch of keys would wait as long. */
+  #outage(failure: Error | undefined): Error | undefined {
+    if (!(failure instanceof KeyError)) return failure
+    return new HintedError(
+      `${formatAddress(this.url)} has failed for ${this.#call.timeout / 1_000} s: ${failure.message}`,
+      'run the command again when the server has recovered, or pass a longer --timeout',
     )
-    this.#socket.destroy()
-    for (const { reject } of this.#requests.splice(0)) reject(this.#failure)
   }
-}
-
-/** A cluster may have one certificate for the name in its URL, and list its nodes by IP address. */
-function openSocket({
-  host,
-  port,
-  isTls,
-  secureContext,
-  verifiesServer,
-  clusterHost = host,
-}: RedisUrl): Socket {
-  if (!isTls) return connect({ host, port })
-  const servername = [host, clusterHost].find((name) => isIP(name) === 0)
-  return connectTls({
-    host,
-    port,
-    secureContext,
-    servername,
-    ...(!verifiesServer && { rejectUnauthorized: false }),
-    checkServerIdentity: (_, certificate) =>
-      checkServerIdentity(host, certificate) && checkServerIdentity(clusterHost, certificate),
-  })
 }

@@ -18,8 +18,11 @@ export class KeyError extends Error {
   }
 }
 
+/** The key cannot be copied as it is, however often one tries. */
+export class UnsupportedKey extends KeyError {}
+
 /** Stands for a reply that was discarded while it arrived. */
-export class ReplyTooLarge extends KeyError {
+export class ReplyTooLarge extends UnsupportedKey {
   readonly bytes: number
 
   constructor(bytes: number) {

@@ -1,5 +1,7 @@
 // Reads what a server says about itself. An ACL or a proxy may refuse INFO, and any of its fields may be absent.
-import type { RedisConnection } from './redis-connection.ts'
+import { HintedError } from '../exit-code.ts'
+import type { RedisSocket } from './redis-socket.ts'
+import { formatAddress, type RedisUrl } from './redis-url.ts'
 import { listOf, nullForKeyError, pairsOf, type RespReply, textOf } from './resp.ts'
 
 /** The fields of an INFO reply. */
@@ -14,7 +16,10 @@ export const wasRefused = (info: Info): boolean => info.has(REFUSED)
  * The result always has `redis_mode` and `cluster_enabled`. A cluster that passed for a single server would be copied only in part.
  * INFO belongs to `@dangerous`, which many ACLs exclude. HELLO needs no permission, and tells the version, the mode and the role.
  */
-export async function readInfo(server: RedisConnection, sections: readonly string[] = []): Promise<Info> {
+export async function readInfo(
+  server: Pick<RedisSocket, 'send'>,
+  sections: readonly string[] = [],
+): Promise<Info> {
   const reply = await server.send(['INFO', ...sections]).catch(nullForKeyError)
   const info = new Map(reply === null ? [[REFUSED, '1']] : parseInfo(reply))
   const fill = (name: string, value: RespReply | undefined): void => {
@@ -36,6 +41,19 @@ export async function readInfo(server: RedisConnection, sections: readonly strin
   return info
 }
 
+/**
+ * A Redis that has restarted may be empty, and its old cursors mean nothing. A copy would take it for complete, and a mirror would delete
+ * the only keys that are left.
+ */
+export function checkSameProcess(url: RedisUrl, before: Info, now: Info): void {
+  const runId = before.get('run_id')
+  if (runId !== undefined && runId === now.get('run_id')) return
+  throw new HintedError(
+    `${formatAddress(url)} ${runId === undefined ? 'closed a connection, and may have' : 'has'} restarted`,
+    'check that it still has its keys, and run the command again',
+  )
+}
+
 export function parseInfo(reply: RespReply): Info {
   const lines = textOf(reply).matchAll(/^([^#:\r\n]+):(.*)$/gm)
   return new Map([...lines].map(([, name = '', value = '']) => [name, value]))
@@ -46,3 +64,12 @@ export function numberIn(value: string | undefined, name: string): number | null
   const digits = new RegExp(`(?:^|,)${name}=(\\d+)`).exec(value ?? '')?.[1]
   return digits === undefined ? null : Number(digits)
 }
+
+/** Returns the numbers of the databases that the section `keyspace` lists. */
+export const databasesIn = (infos: readonly Info[]): number[] => [
+  ...new Set(
+    infos
+      .flatMap((info) => [...info.keys()].filter((name) => /^db\d+$/.test(name)))
+      .map((name) => Number(name.slice(2))),
+  ),
+]

@@ -4,7 +4,7 @@ import type { Database } from './database.ts'
 import { memberExpiryCommandOf } from './member-expiry.ts'
 import { SOURCE_PAGE_BYTES, type PagedKey } from './page.ts'
 import { ELEMENT_BYTES } from './reply-parser.ts'
-import { type RespCommand, KeyError, orKeyError, type RespReply, textOf } from './resp.ts'
+import { type RespCommand, KeyError, orKeyError, type RespReply, textOf, UnsupportedKey } from './resp.ts'
 import {
   hashFormat,
   listFormat,
@@ -94,9 +94,9 @@ export async function describeKeys(
 function typedKeyOf(key: string, [type, deadline]: Header): TypedKey | null {
   if (type === 'none') return null
   const valueType = valueTypes.get(type)
-  if (valueType === undefined) throw new KeyError(`Quorate does not support the type ${type}`)
+  if (valueType === undefined) throw new UnsupportedKey(`Quorate does not support the type ${type}`)
   if (key.length === 0 || key.length > limits.keyBytes)
-    throw new KeyError(`its name has ${key.length} bytes, and Quorate takes 1 to ${limits.keyBytes}`)
+    throw new UnsupportedKey(`its name has ${key.length} bytes, and Quorate takes 1 to ${limits.keyBytes}`)
   return { key, type, deadline, lengthCommand: valueType.lengthCommand, format: valueType.format }
 }
 
@@ -116,7 +116,7 @@ function plan(
 ): SourceKey {
   const length = Number(textOf(lengthReply))
   if (type === 'string' && length > STRING_BYTES_MAX)
-    throw new KeyError(`it has ${length} bytes, and Quorate takes 16 MiB (limit: value_bytes)`)
+    throw new UnsupportedKey(`it has ${length} bytes, and Quorate takes 16 MiB (limit: value_bytes)`)
   const memberBytes =
     ELEMENT_BYTES + (typeof usage === 'string' ? Number(usage) / Math.max(1, length) : MEMBER_BYTES_DEFAULT)
   const count = type === 'string' ? 1 : Math.min(PAGE_MEMBERS_MAX, Math.ceil(SOURCE_PAGE_BYTES / memberBytes))

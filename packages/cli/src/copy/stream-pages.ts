@@ -10,6 +10,7 @@ import {
   sizeOf,
   textOf,
   textsOf,
+  UnsupportedKey,
 } from './resp.ts'
 
 /** The milliseconds in the upper 64 bits, and the sequence number in the lower ones. */
@@ -56,6 +57,7 @@ interface Range {
 const ID_MAX = 2n ** 128n - 1n
 /** XPENDING reports an idle time, so a delivery time is off by the time that the reply was under way. */
 const DELIVERY_TOLERANCE_MS = 10_000
+const PENDING_PAGE_COUNT = 1_000
 const PLACEHOLDER_FIELDS = ['', '']
 
 export async function* streamPages(paged: PagedKey): AsyncGenerator<SourcePage> {
@@ -99,10 +101,34 @@ export async function* streamPages(paged: PagedKey): AsyncGenerator<SourcePage> 
   }
 }
 
+/** Compares the headers, groups, consumers and pending entries of two streams, but no entries. An error counts as a difference. */
+export async function haveEqualGroups(
+  source: RedisConnection,
+  target: RedisConnection,
+  key: string,
+): Promise<boolean> {
+  try {
+    const header = await readHeader(source, key)
+    if ((await groupsPage(key, header).difference(target)) !== null) return false
+    for (const { name } of header.groups.filter(({ hasPending }) => hasPending))
+      for (let start = 0n; start <= ID_MAX;) {
+        const read = (server: RedisConnection): Promise<PendingEntry[][]> =>
+          readPending(server, key, [name], { start, end: ID_MAX }, PENDING_PAGE_COUNT)
+        const [[ours = []], theirs] = await Promise.all([read(source), read(target)])
+        if (rangeDifference([], ours, { entries: [], pending: theirs }) !== null) return false
+        start = (ours[PENDING_PAGE_COUNT - 1]?.id ?? ID_MAX) + 1n
+      }
+    return true
+  } catch (error) {
+    if (error instanceof KeyError) return false
+    throw error
+  }
+}
+
 /** XNACK, which Redis 8.8 added, leaves an entry pending without a consumer. XPENDING shows an empty name for it. */
 function checkConsumer({ groups }: Header, { id, group, consumer }: PendingEntry): void {
   if (consumer === '' && groups.find(({ name }) => name === group)?.consumers.includes('') !== true)
-    throw new KeyError(
+    throw new UnsupportedKey(
       `its pending entry ${formatId(id)} has no consumer since an XNACK, which Quorate lacks; let a consumer of the group ${group} take such entries with XAUTOCLAIM, or acknowledge them`,
     )
 }

@@ -37,7 +37,7 @@ interface Survey {
 
 const EXAMPLES_MAX = 100
 
-const shown = (key: string): string => displayKey(bytesOf(shortName(key)))
+export const shown = (key: string): string => displayKey(bytesOf(shortName(key)))
 
 export class Sweep {
   /** The first of the keys that only the target had. */
@@ -130,7 +130,7 @@ export class Sweep {
         survey.doubt ??= `it does not tell whether it has the key ${shown(key)}: ${answer.message}`
       if (answer !== true) absent.push(key)
       // The copy has not overwritten a key that SCAN left out.
-      else if (this.#passes.listed?.mayHave(source.number, key) === false)
+      else if (this.#passes.wasLeftOut(source.number, key))
         survey.doubt ??= `SCAN left out its key ${shown(key)}`
     }
     survey.absent += absent.length
@@ -209,10 +209,10 @@ export class Sweep {
 }
 
 /** Resolves with whether the source has each key, or with its error. An error proves nothing: the key may be in a slot that moves. */
-async function askSource(source: Database, keys: readonly string[]): Promise<(boolean | KeyError)[]> {
+export async function askSource(source: Database, keys: readonly string[]): Promise<(boolean | KeyError)[]> {
   const answers = await source.exist(keys)
   return answers.map((answer, at) => !(source.isQuorate && isImpossible(keys[at] ?? '')) && answer)
 }
 
 /** Returns true for a name that Quorate cannot have. */
-const isImpossible = (key: string): boolean => key === '' || key.length > limits.keyBytes
+export const isImpossible = (key: string): boolean => key === '' || key.length > limits.keyBytes

@@ -93,6 +93,10 @@ export function evictsAnyKey(target: Database): boolean | null {
   return policy === '' ? null : policy.startsWith('allkeys')
 }
 
+/** Unlike `evictsAnyKey`, this also holds for a policy that evicts only keys with a deadline. */
+export const mayEvict = (target: Database): boolean =>
+  target.field('maxmemory') !== '0' && target.field('maxmemory_policy') !== 'noeviction'
+
 /** If INFO does not count the functions, it asks for their list. */
 export async function hasFunctions(source: Database): Promise<boolean> {
   const count = source.field('number_of_functions')

@@ -2,13 +2,13 @@
 import { areEqual, changedWhileRead, checkMemberSize, SOURCE_PAGE_BYTES, type PagedKey } from './page.ts'
 import {
   type RespCommand,
-  KeyError,
   listOf,
   pairsOf,
   type RespReply,
   sizeOf,
   textOf,
   textsOf,
+  UnsupportedKey,
 } from './resp.ts'
 
 export interface ValuePage {
@@ -103,7 +103,9 @@ export const sortedSetFormat: PageFormat = {
       if (member.length <= COMMON_PREFIX_BYTES_MAX) continue
       const [scoreBefore, before = ''] = members[at - 1] ?? previous?.members.at(-1) ?? []
       if (score === scoreBefore && before.startsWith(member.slice(0, COMMON_PREFIX_BYTES_MAX)))
-        throw new KeyError('members with the same score share their first 256 KiB (limit: member_bytes)')
+        throw new UnsupportedKey(
+          'members with the same score share their first 256 KiB (limit: member_bytes)',
+        )
     }
     return {
       members,

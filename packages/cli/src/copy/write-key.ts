@@ -1,7 +1,11 @@
 // Writes one key so that it appears whole or not at all. The value is built in a temporary key, and renamed when it is complete.
+//
+// The connection repeats a transaction whose outcome is unknown. Each transaction therefore moves the value on to a new temporary name. A
+// repeat finds that name taken, and has only written into a key of its own, which it deletes. An attempt that arrives after later ones
+// can leave a temporary key behind, which expires. The comparison finds the errors in a reply that was lost.
 import type { Database } from './database.ts'
 import { SOURCE_PAGE_BYTES } from './page.ts'
-import { pagesOf } from './paged-key.ts'
+import { differenceOf, pagesOf } from './paged-key.ts'
 import { type RespCommand, KeyError, listOf, type RespReply, sizeOf } from './resp.ts'
 import type { SourceKey } from './source-key.ts'
 import { temporaryKeyFor } from './temporary-key.ts'
@@ -9,6 +13,14 @@ import { temporaryKeyFor } from './temporary-key.ts'
 /** Each transaction renews it, so only the temporary key of a copy that has died expires. */
 const TEMPORARY_TTL_MS = String(10 * 60_000)
 const MULTI_COMMANDS_MAX = 500
+/** Stands for the temporary key in queued commands. No word of the data equals it, because those have one byte in each character. */
+const PLACEHOLDER = '\u0100'
+
+class TemporaryKeyGone extends KeyError {
+  constructor() {
+    super('the target evicted or deleted its temporary key')
+  }
+}
 
 /** Resolves with the bytes written, or with null if the target has the key and `replaces` is false. */
 export async function writeKey(
@@ -21,21 +33,20 @@ export async function writeKey(
   try {
     for await (const page of pagesOf(described)) {
       bytes += page.bytes
-      await temporary.add(page.writes(temporary.name, target))
+      await temporary.add(page.writes(PLACEHOLDER, target))
     }
     return (await temporary.rename(described.deadline, replaces)) ? bytes : null
   } catch (error) {
-    if (error instanceof KeyError)
-      await target
-        .nodeOf(described.key)
-        .send(['DEL', temporary.name])
-        .catch(() => null)
+    if (!(error instanceof KeyError)) throw error
+    await temporary.delete()
+    // The repeat of a rename that had succeeded finds no temporary key either.
+    if (error instanceof TemporaryKeyGone && (await differenceOf(described, target)) === null) return bytes
     throw error
   }
 }
 
 class TemporaryKey {
-  readonly name: string
+  #name: string
   readonly #key: string
   readonly #target: Database
   #queued: RespCommand[] = []
@@ -46,7 +57,7 @@ class TemporaryKey {
   constructor(target: Database, key: string) {
     this.#target = target
     this.#key = key
-    this.name = temporaryKeyFor(key, target.slotPrefix)
+    this.#name = temporaryKeyFor(key, target.slotPrefix)
   }
 
   async add(commands: readonly RespCommand[]): Promise<void> {
@@ -66,24 +77,50 @@ class TemporaryKey {
     // command fails, there is nothing to rename.
     if (this.#queued.length > (this.#exists ? 0 : 1)) await this.#flush()
     const persists = deadline === null && this.#exists
-    const writes = [...this.#queued, ...(persists ? [['PERSIST', this.name]] : [])]
-    return wasRenamed(await this.#send(renaming(writes, this.name, { key: this.#key, deadline }, replaces)))
+    const writes = [...this.#takeQueued(), ...(persists ? [['PERSIST', this.#name]] : [])]
+    const replies = await this.#send(renaming(writes, this.#name, { key: this.#key, deadline }, replaces))
+    const renamed = resultsOf(replies).at(-2)
+    if (this.#exists && renamed instanceof KeyError && renamed.isGeneric(/no such key/i))
+      throw new TemporaryKeyGone()
+    return wasRenamed(replies)
+  }
+
+  /** A temporary key that stays after an error expires by itself. */
+  async delete(): Promise<void> {
+    await this.#send([['DEL', this.#name]]).catch(() => null)
   }
 
   #send(commands: readonly RespCommand[]): Promise<readonly RespReply[]> {
     return this.#target.nodeOf(this.#key).pipeline(commands)
   }
 
-  async #flush(): Promise<void> {
-    const renewal = ['PEXPIRE', this.name, TEMPORARY_TTL_MS]
-    const [found] = executed(
-      await this.#send([['MULTI'], ['EXISTS', this.name], ...this.#queued, renewal, ['EXEC']]),
-    )
-    // Otherwise these commands have created the key anew, without the earlier pages.
-    if (this.#exists && found === '0') throw new KeyError('the target evicted or deleted its temporary key')
-    this.#exists = true
+  #takeQueued(): RespCommand[] {
+    const commands = this.#queued.map((command) => command.with(command.indexOf(PLACEHOLDER), this.#name))
     this.#queued = []
     this.#queuedBytes = 0
+    return commands
+  }
+
+  async #flush(): Promise<void> {
+    const [name, next] = [this.#name, temporaryKeyFor(this.#key, this.#target.slotPrefix)]
+    const replies = await this.#send([
+      ['MULTI'],
+      ['EXISTS', next],
+      ['EXISTS', name],
+      ...this.#takeQueued(),
+      ['RENAMENX', name, next],
+      ['DEL', name],
+      ['PEXPIRE', next, TEMPORARY_TTL_MS],
+      ['EXEC'],
+    ])
+    const [wasApplied, found] = resultsOf(replies)
+    if (wasApplied !== undefined) this.#name = next
+    if (wasApplied !== '1') {
+      // Otherwise these commands have created the key anew, without the earlier pages.
+      if (this.#exists && found === '0') throw new TemporaryKeyGone()
+      executed(replies)
+    }
+    this.#exists = true
   }
 }
 
@@ -105,10 +142,15 @@ export const renaming = (
 /** Takes the replies to `renaming`. */
 export const wasRenamed = (replies: readonly RespReply[]): boolean => executed(replies).at(-2) !== '0'
 
-/** Takes the replies from MULTI to EXEC, and returns those of the commands. Throws the first error, which is the cause of any others. */
-function executed(replies: readonly RespReply[]): readonly RespReply[] {
+/** Takes the replies from MULTI to EXEC, and returns those of the commands, or none if the transaction has not run. */
+function resultsOf(replies: readonly RespReply[]): readonly RespReply[] {
   const last = replies.at(-1)
-  const error = [...replies, ...(Array.isArray(last) ? last : [])].find((reply) => reply instanceof KeyError)
+  return Array.isArray(last) ? last : []
+}
+
+/** Like `resultsOf`, but throws the first error, which is the cause of any others. */
+function executed(replies: readonly RespReply[]): readonly RespReply[] {
+  const error = [...replies, ...resultsOf(replies)].find((reply) => reply instanceof KeyError)
   if (error !== undefined) throw error
-  return listOf(last)
+  return listOf(replies.at(-1))
 }

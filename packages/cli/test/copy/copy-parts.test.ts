@@ -6,12 +6,15 @@ import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { batchesOf } from '../../src/copy/database.ts'
 import { resolveEnd } from '../../src/copy/end-flags.ts'
+import { Backlog, LARGE_KEY_REST_MS } from '../../src/copy/follow/backlog.ts'
+import { BoundedKeys } from '../../src/copy/follow/bounded-keys.ts'
 import { RedisConnection } from '../../src/copy/redis-connection.ts'
 import { parseRedisUrl } from '../../src/copy/redis-url.ts'
 import { progressLine } from '../../src/copy/progress-line.ts'
 import { ELEMENT_BYTES, ReplyParser } from '../../src/copy/reply-parser.ts'
 import { bytesOf, encodeCommand, KeyError, ReplyTooLarge } from '../../src/copy/resp.ts'
 import { isTemporaryKey, temporaryKeyFor, withoutTemporarySuffix } from '../../src/copy/temporary-key.ts'
+import { placesToRepeat } from '../../src/copy/transient-failures.ts'
 import { openTerminal } from '../support/fake-cache.ts'
 
 const binary = fc.string({ unit: fc.constantFrom('{', '}', 'a', '\r', '\n', '\0', '\xff', '$') })
@@ -66,12 +69,64 @@ test('the parser keeps no chunk of a string that does not fit', () => {
 
 test('the progress shows the rate, and the time that remains if the number of keys is known', () => {
   const step = { name: 'comparing', startedAt: 1_000, keysBefore: 900, keys: 900 } as const
-  expect(progressLine(step, 1_200, 0, 11_000)).toBe(
-    'comparing (2/3): 300 of 900 keys, 30 per second, 20 s left',
-  )
-  expect(progressLine({ ...step, keys: 0 }, 1_200, 0, 11_000)).toBe(
-    'comparing (2/3): 300 keys, 30 per second',
-  )
+  const work = { finishedKeys: 1_200, counts: { bytes: 0 }, members: { counts: { done: 0, left: 0, ms: 0 } } }
+  expect(progressLine(step, work, 11_000)).toBe('comparing (2/3): 300 of 900 keys, 30 per second, 20 s left')
+  expect(progressLine({ ...step, keys: 0 }, work, 11_000)).toBe('comparing (2/3): 300 keys, 30 per second')
+})
+
+test('the time that remains includes the members of large keys', () => {
+  const step = { name: 'comparing', startedAt: 0, keysBefore: 0, keys: 1_000 } as const
+  const lineAt = (done: number): string =>
+    progressLine(
+      step,
+      { finishedKeys: 990, counts: { bytes: 0 }, members: { counts: { done, left: 400, ms: 5_000 } } },
+      10_000,
+    )
+  expect(lineAt(100)).toBe('comparing (2/3): 990 of 1000 keys, 400 members to go, 20 s left')
+  expect(lineAt(0)).toBe('comparing (2/3): 990 of 1000 keys, 400 members to go')
+})
+
+test('only the commands and the whole transactions that have failed for a passing reason are repeated', () => {
+  const commands = 'GET GET MULTI SET EXEC MULTI SET EXEC SET SET GET'.split(' ').map((name) => [name])
+  const [lost, full] = [
+    new KeyError('ERR NO_LEADER: none'),
+    new KeyError('ERR OVERLOADED: full (protected_entries)'),
+  ]
+  const replies = [
+    'a',
+    lost,
+    'OK',
+    'QUEUED',
+    ['OK'],
+    'OK',
+    new KeyError('LOADING'),
+    new KeyError('EXECABORT'),
+    full,
+    new KeyError('OOM'),
+    new KeyError('MOVED 1 a:1'),
+  ]
+  expect(placesToRepeat(commands, replies, false)).toEqual([1, 5, 6, 7])
+  expect(placesToRepeat(commands, replies, true)).toEqual([1, 5, 6, 7, 10])
+})
+
+test('a set of keys refuses those beyond its bound, says so, and has room again after a deletion', () => {
+  const keys = new BoundedKeys<number>(2_500)
+  for (const [at, letter] of ['a', 'a', 'b'].entries()) keys.add(letter.repeat(1_000), at)
+  expect([keys.hasOverflowed, ...keys.entries.values()]).toEqual([false, 0, 2])
+  keys.add('c'.repeat(1_000), 3)
+  keys.delete('a'.repeat(1_000))
+  keys.add('d'.repeat(1_000), 4)
+  expect([keys.hasOverflowed, ...keys.entries.values()]).toEqual([true, 2, 4])
+})
+
+test('a large key waits until it has rested, and twice as long after each copy', () => {
+  const backlog = new Backlog(0)
+  for (const at of [0, 1]) backlog.postpone('board', at)
+  expect([0, 1, 2].map((ms) => backlog.takeRested(LARGE_KEY_REST_MS + ms))).toEqual([[], ['board'], []])
+  backlog.postpone('board', 0)
+  expect([-1, 0].map((ms) => backlog.takeRested(2 * LARGE_KEY_REST_MS + ms))).toEqual([[], ['board']])
+  backlog.postpone('board', 0)
+  expect(backlog.takeRested(Infinity)).toEqual(['board'])
 })
 
 test.each([
@@ -152,6 +207,8 @@ test.each([
   ['redis://hunter2@127.0.0.1:1?ssl=true', [], 'unknown parameter'],
   ['redis://hunter2@127.0.0.1:1?ssl_cert_reqs=none', [], 'ssl_cert_reqs needs a rediss:// URL'],
   ['rediss://hunter2@127.0.0.1:1?ssl_cert_reqs=no', [], 'must be none, optional or required'],
+  ['redis://:hunter2@127.0.0.1:1', ['--follow', '--check'], 'cannot be used with'],
+  ['redis://:hunter2@127.0.0.1:1', ['--follow', '--db', '0:1', '--db', '0:2'], 'only once'],
   ['127.0.0.1:1', [], 'begin it with redis://'],
   ['redis://:hunter2@127.0.0.1:1', ['--from-ca', 'ca.pem'], 'needs a rediss:// URL'],
 ])('copy from %s with %j is a usage error that does not print the password', async (from, flags, message) => {

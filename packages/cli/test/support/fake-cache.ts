@@ -152,6 +152,7 @@ export interface Terminal {
   readonly cache: FakeCache
   readonly connections: { endpoints: readonly string[]; timeout: number }[]
   readonly interruption: AbortController
+  readonly secondInterruption: AbortController
   /** Connecting fails with this error. */
   refusal: Error | null
   /** Whether somebody reads what is written. */
@@ -177,6 +178,7 @@ export function openTerminal(screen: Partial<Screen> = {}): Terminal {
     cache,
     connections,
     interruption,
+    secondInterruption: new AbortController(),
     refusal: null,
     connecting: Promise.resolve(),
     isRead: true,
@@ -200,6 +202,7 @@ export function openTerminal(screen: Partial<Screen> = {}): Terminal {
           yield Buffer.from(terminal.input)
         },
         signal: interruption.signal,
+        secondSignal: async () => terminal.secondInterruption.signal,
         launch: {},
         screen: {
           inIsTerminal: false,

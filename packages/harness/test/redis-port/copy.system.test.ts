@@ -1,16 +1,22 @@
 // `quorate copy` with Debian's redis-server: to Quorate and back, with TLS and passwords, and from a Redis Cluster.
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createAuthority, createCertificate } from '@quorate/certificates'
-import { Cluster, Redis } from 'ioredis'
+import { Redis } from 'ioredis'
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { freePort } from '../../../cli/test/support/shell.ts'
 import { redisPackage } from '../../src/real/redis-comparison/redis-server.ts'
+import {
+  send,
+  type Server,
+  spawnRedis,
+  startCluster,
+  startQuorate,
+  startRedis,
+  WAIT,
+} from '../support/copy-servers.ts'
 import { checkMirror, type MirrorEnd } from '../support/mirror-property.ts'
-import { startTestServer } from '../support/redis-test-server.ts'
 import { startProxy } from '../support/redis-proxy.ts'
 import { runCopy } from '../support/run-copy.ts'
 import { INSTALL_MS_MAX, skipWithout } from '../support/skip.ts'
@@ -19,56 +25,9 @@ const directory = mkdtempSync(path.join(tmpdir(), 'quorate-copy-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 beforeEach((context) => skipWithout(context, redisPackage), INSTALL_MS_MAX)
 
-const WAIT = { timeout: 60_000 }
-
-interface Server {
-  readonly url: string
-  readonly port: number
-  readonly redis: Redis
-}
-
-function clientOf(port: number): Server {
-  const redis = new Redis(port, '127.0.0.1')
-  onTestFinished(() => redis.disconnect())
-  return { url: `redis://127.0.0.1:${port}`, port, redis }
-}
-
-async function startRedis(...flags: string[]): Promise<Server> {
-  const port = await freePort()
-  const own = ['--bind', '127.0.0.1', '--port', String(port), '--save', '']
-  await spawnRedis([...own, ...flags], 'Ready to accept connections')
-  return clientOf(port)
-}
-
-async function spawnRedis(args: readonly string[], readyLine: string): Promise<void> {
-  const child = spawn('redis-server', args, { cwd: mkdtempSync(path.join(directory, 'redis-')) })
-  const exit = once(child, 'exit')
-  onTestFinished(async () => {
-    child.kill('SIGKILL')
-    await exit
-  })
-  let log = ''
-  child.stdout.on('data', (chunk) => (log += String(chunk)))
-  await vi.waitFor(() => expect(log).toContain(readyLine), WAIT)
-}
-
-/** Resolves with the plain port, and with the URL of the cluster port. */
-async function startQuorate(maxBytes?: number): Promise<Server & { readonly clusterUrl: string }> {
-  const server = await startTestServer(maxBytes === undefined ? {} : { maxBytes })
-  onTestFinished(() => server.close())
-  return { ...clientOf(server.port), clusterUrl: `redis://127.0.0.1:${server.clusterPort}` }
-}
-
 function fileWith(name: string, text: string): string {
   writeFileSync(path.join(directory, name), text)
   return path.join(directory, name)
-}
-
-async function send(redis: Redis, lines: string): Promise<void> {
-  for (const line of lines.trim().split(/\s*\n\s*/)) {
-    const [name = '', ...args] = line.split(' ')
-    await redis.call(name, ...args)
-  }
 }
 
 /** Returns XINFO STREAM FULL without its layout in memory, and with all times as "now" or "old". */
@@ -259,20 +218,6 @@ test('a user with only +@read copies database 0, and learns what it lacks for ot
     expect(await runCopy(url, to)).toMatchObject({ code: 1, err: expect.stringMatching(/NOPERM.*\+select/s) })
   expect(await runCopy(`${from}/0`, to)).toMatchObject({ code: 0, copied: 3, identical: 3 })
 })
-
-async function startCluster(): Promise<{ one: Server; other: Server; cluster: Cluster }> {
-  const busPorts = [String(await freePort()), String(await freePort())] as const
-  const flags = ['--cluster-enabled', 'yes', '--cluster-port']
-  const [one, other] = [await startRedis(...flags, busPorts[0]), await startRedis(...flags, busPorts[1])]
-  await send(other.redis, 'CLUSTER ADDSLOTSRANGE 8192 16383')
-  await send(one.redis, `CLUSTER ADDSLOTSRANGE 0 8191\nCLUSTER MEET 127.0.0.1 ${other.port} ${busPorts[1]}`)
-  for (const { redis } of [one, other])
-    await vi.waitFor(async () => expect(await redis.cluster('INFO')).toContain('cluster_state:ok'), WAIT)
-  const cluster = new Cluster([{ host: '127.0.0.1', port: one.port }])
-  onTestFinished(() => cluster.disconnect())
-  await cluster.ping()
-  return { one, other, cluster }
-}
 
 function endOf({ url, port }: Server, ...numbers: number[]): MirrorEnd {
   const databases = new Map(numbers.map((db) => [db, new Redis(port, '127.0.0.1', { db })]))

@@ -11,7 +11,7 @@ import {
   textsOf,
 } from '../../../cli/src/copy/resp.ts'
 
-/** By the name of a command. `forward` resolves with the reply of the real server. */
+/** By the name of a command. `forward` resolves with the reply of the real server. An override that throws closes the connection. */
 export type Overrides = Readonly<
   Record<
     string,
@@ -53,6 +53,7 @@ export async function startProxy(port: number, overrides: Overrides): Promise<st
     let last = Promise.resolve()
     client.on('data', (chunk: Buffer) => {
       for (const command of commands.push(chunk)) last = answer(last, textsOf(command))
+      last.catch(() => client.destroy())
     })
     upstream.on('data', (chunk: Buffer) => {
       for (const reply of replies.push(chunk)) waiting.shift()?.(reply)

@@ -98,7 +98,7 @@ export class UpgradeFinalizer {
     let answer = await this.#raiseIfDue()
     while (answer?.ok === false && answer.code === 'STALE') answer = await this.#raiseIfDue()
     if (answer?.ok === true) this.#deps.event({ code: 'level_raised', to: this.#deps.level.supported })
-    // A slow disk can delay the first election of a lone node for longer than the router waits.
+    // An election can outlast the router's attempts, for example the first one on a slow disk. The next leader then checks at once.
     if (answer?.ok === false && answer.code === 'NO_LEADER') this.#dueAt = -Infinity
     else this.#scheduleCheck()
   }

@@ -1,0 +1,52 @@
+// Reads from INFO the changes of the source that tracking does not report.
+import type { Database } from '../database.ts'
+import { nullForKeyError } from '../resp.ts'
+import { databasesIn, type Info, numberIn } from '../server-info.ts'
+
+export interface SourceActivity {
+  /** False if the source keeps its statistics of commands to itself. The next three figures are 0 then. */
+  readonly hasStatistics: boolean
+  /** The calls of all commands that can change a stream. */
+  readonly streamCalls: number
+  /** XGROUP CREATE can create a stream without any report. */
+  readonly groupCreations: number
+  readonly swaps: number
+  /** The keys that have expired, or null if the source does not tell. */
+  readonly expiries: number | null
+  /** The databases that hold keys. */
+  readonly databases: readonly number[]
+}
+
+const PREFIX = 'cmdstat_'
+/** It names the reads, so that a command of a later Redis counts as a change. */
+const STREAM_CHANGE = /^x(?!info|len$|pending$|range$|read$|revrange$)/
+/** Redis 6 does not count subcommands. */
+const GROUP_CREATION = /^xgroup(?:\|create)?$/
+
+export async function readActivity(source: Database): Promise<SourceActivity> {
+  const read = async (section: string): Promise<Info[]> =>
+    (await source.info(section).catch(nullForKeyError)) ?? []
+  const [commands, stats, keyspaces] = await Promise.all([
+    read('commandstats'),
+    read('stats'),
+    read('keyspace'),
+  ])
+  const rows = commands.flatMap((info) => [...info]).filter(([field]) => field.startsWith(PREFIX))
+  const callsOf = (name: RegExp): number =>
+    sumOf(
+      rows
+        .filter(([field]) => name.test(field.slice(PREFIX.length)))
+        .map(([, value]) => (numberIn(value, 'calls') ?? 0) - (numberIn(value, 'failed_calls') ?? 0)),
+    )
+  const expiries = sumOf(stats.map((info) => Number(info.get('expired_keys'))))
+  return {
+    hasStatistics: rows.length > 0,
+    streamCalls: callsOf(STREAM_CHANGE),
+    groupCreations: callsOf(GROUP_CREATION),
+    swaps: callsOf(/^swapdb$/),
+    expiries: stats.length === 0 || Number.isNaN(expiries) ? null : expiries,
+    databases: databasesIn(keyspaces),
+  }
+}
+
+const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, one) => sum + one, 0)

@@ -1,0 +1,229 @@
+// Keeps the target close to the source for as long as one change feed lasts: a mirror of all keys first, and then the keys that change.
+//
+// Invariant: between rounds, a selected key differs in the target only if the feed names it or is incomplete, the backlog has it, the
+// source's statistics show a change that is not reported, or `endsWithMirror` gives a reason.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { KeySet } from '@quorate/protocol'
+import { DatabaseCopy, type Ends, type Mapping } from '../copy-databases.ts'
+import type { Database } from '../database.ts'
+import { isLarge } from '../large-keys.ts'
+import { type CopyOptions, type PassObserver, Passes } from '../passes.ts'
+import { shown } from '../sweep.ts'
+import { mayEvict } from '../target-checks.ts'
+import { Backlog } from './backlog.ts'
+import type { ChangeFeed } from './change-feed.ts'
+import { KeyUpdater, type Update } from './key-updater.ts'
+import { readActivity, type SourceActivity } from './source-activity.ts'
+
+export interface SynchronizerDeps {
+  /** Its signal must be aborted with that of the feed. */
+  readonly ends: Ends
+  /** Null for all databases. */
+  readonly named: readonly Mapping[] | null
+  readonly options: CopyOptions
+  readonly feed: ChangeFeed
+  /** Any database of the source, with the primaries that the feed listens to. */
+  readonly source: Database
+  /** Gets each mirror of all keys as it begins. */
+  readonly onMirror: (mirror: DatabaseCopy, passes: Passes) => void
+}
+
+/** The writers count as stopped once the source has not changed for this long. */
+const QUIET_MS = 1_000
+
+export class Synchronizer {
+  backlog: Backlog = new Backlog(performance.now())
+  /** The passes over single keys. */
+  readonly passes: Passes
+  /** The keys that are being updated, and the time at which the first of them was reported. */
+  inProgress: { readonly keys: number; readonly since: number } | null = null
+  isMirroring = false
+  readonly #deps: SynchronizerDeps
+  readonly #updater: KeyUpdater
+  /** As it was before the latest mirror of all keys. Null before the first. */
+  #atMirror: SourceActivity | null = null
+  #latest: SourceActivity | null = null
+  /** True if the latest mirror has left keys in the target, and some keys had failed. */
+  #waitsForFailures = false
+  /** The keys of the latest update that the source lacked. */
+  #absent: ReadonlySet<string> = new Set()
+  /** The large keys that the current update may copy. */
+  #rested: ReadonlySet<string> | 'all' = 'all'
+
+  constructor(deps: SynchronizerDeps) {
+    this.#deps = deps
+    this.passes = new Passes(
+      deps.options,
+      this.#observerWith((key) => this.#rested !== 'all' && !this.#rested.has(key)),
+    )
+    this.#updater = new KeyUpdater(deps.ends, this.passes)
+  }
+
+  get mappings(): Mapping[] {
+    return this.#updater.mappings
+  }
+
+  /** Why the last step must compare all keys, or null. */
+  get endsWithMirror(): string | null {
+    const { source } = this.#deps
+    const { mayDelete, targets } = this.#updater
+    if (source.isQuorate || source.isReplica) return 'the reports of this source can trail its writes'
+    if (this.#atMirror?.hasStatistics === false) return 'the source refuses INFO commandstats'
+    if (targets.some((target) => !target.isQuorate || mayEvict(target)))
+      return 'the target may evict or lose keys'
+    if (!mayDelete) return 'the mirror has left keys in the target'
+    const { failures, streams } = this.backlog
+    return failures.hasOverflowed || streams.hasOverflowed
+      ? 'too many keys have failed, or are streams'
+      : null
+  }
+
+  /** Copies the keys that have changed, except the large ones that still do. */
+  async round(): Promise<void> {
+    await this.#mirrorIfNeeded()
+    const now = performance.now()
+    const rested = this.backlog.takeRested(now)
+    await this.#update([...this.backlog.retries(now), ...rested], new KeySet(rested))
+  }
+
+  /**
+   * Watches the source for a second, and resolves with a description of a write, or with null. After null, if `isThorough` is true, the
+   * target equals the source, except for the failures in the backlog and those of the latest mirror.
+   */
+  async findWriter(isThorough: boolean): Promise<string | null> {
+    const { feed } = this.#deps
+    const mirrors = isThorough && this.endsWithMirror !== null
+    if (!mirrors) await this.#mirrorIfNeeded()
+    const before = await this.#readActivity()
+    await feed.catchUp()
+    // Each of these three empties the feed at its start, so whatever the feed has afterwards is a write within the second.
+    const quietUntil = performance.now() + QUIET_MS
+    if (mirrors) await this.#mirror(before)
+    else if (isThorough) await this.#updateAll(before)
+    else await this.#update([], new Set())
+    await sleep(Math.max(0, quietUntil - performance.now()), null, this.#deps.ends.call)
+    await feed.catchUp()
+    const absentBefore = this.#absent
+    const { written, absent, activity: after } = await this.#update([], new Set())
+    // An operator may have set an eviction policy meanwhile.
+    await Promise.all(this.#updater.targets.map((target) => target.refreshInfos()))
+    if (written !== null) return `the key ${shown(written)} has changed`
+    if (feed.isIncomplete || after.swaps !== this.#atMirror?.swaps) return 'a database was flushed or swapped'
+    if (isThorough && !mirrors && this.endsWithMirror !== null) return this.findWriter(true)
+    const hasStreams = this.backlog.streams.entries.size > 0 || this.backlog.streams.hasOverflowed
+    if (
+      after.groupCreations !== before.groupCreations ||
+      (hasStreams && after.streamCalls !== before.streamCalls)
+    )
+      return 'streams or their groups are in use'
+    // A key expires only once, and each expiry is counted.
+    const [again] =
+      absent.size > this.#expiriesBetween(before, after)
+        ? absent
+        : absent.values().filter((key) => absentBefore.has(key))
+    return again === undefined ? null : `the key ${shown(again)} has come and gone`
+  }
+
+  close(): void {
+    this.#updater.close()
+  }
+
+  /** Returns the number of reports that expiry explains, or Infinity if keys of other databases can be among them. */
+  #expiriesBetween(before: SourceActivity, after: SourceActivity): number {
+    const { source, named } = this.#deps
+    const hasOthers =
+      named !== null && after.databases.some((number) => !named.some(({ from }) => from === number))
+    if (hasOthers || source.isQuorate || source.isReplica) return Infinity
+    return before.expiries === null || after.expiries === null ? Infinity : after.expiries - before.expiries
+  }
+
+  /** A new primary reports nothing to the feed, so a change of a Redis Cluster's slot map ends the feed. */
+  async #readActivity(): Promise<SourceActivity> {
+    const { source, feed } = this.#deps
+    const [activity, hasMoved] = await Promise.all([readActivity(source), source.hasOtherPrimaries()])
+    if (hasMoved && !source.isQuorate) feed.close()
+    feed.signal.throwIfAborted()
+    return (this.#latest = activity)
+  }
+
+  async #mirrorIfNeeded(): Promise<void> {
+    const isOutdated =
+      this.#atMirror === null || this.#deps.feed.isIncomplete || this.#latest?.swaps !== this.#atMirror.swaps
+    const mayDeleteNow = this.#waitsForFailures && this.backlog.lastingFailures().length === 0
+    if (isOutdated || mayDeleteNow) await this.#mirror(await this.#readActivity())
+  }
+
+  /** New passes begin each time, because the old ones would skip the keys that they have found equal. */
+  async #mirror(activity: SourceActivity): Promise<void> {
+    const { ends, named, options, feed, onMirror } = this.#deps
+    this.isMirroring = true
+    this.#atMirror = activity
+    this.backlog = new Backlog(performance.now())
+    feed.clear()
+    const passes = new Passes(
+      options,
+      this.#observerWith((key) => feed.changed.has(key)),
+    )
+    const mirror = new DatabaseCopy(ends, options, passes)
+    onMirror(mirror, passes)
+    await mirror.prepare(named)
+    await mirror.copy()
+    for (const mapping of mirror.mappings) await this.#updater.follow(mapping)
+    this.#updater.mayDelete = mirror.sweep.failures.length === 0
+    this.#waitsForFailures = !this.#updater.mayDelete && passes.counts.skipped > 0
+    this.isMirroring = false
+  }
+
+  #observerWith(mustWait: (key: string) => boolean): PassObserver {
+    return {
+      failed: (failure) => this.backlog.failures.add(failure.key, failure),
+      follower: {
+        hasChanged: (key) => this.#deps.feed.changed.has(key),
+        sawStream: (key) => this.backlog.streams.add(key, null),
+        postpones: (described) => {
+          if (!isLarge(described) || !mustWait(described.key)) return false
+          this.backlog.postpone(described.key, performance.now())
+          return true
+        },
+      },
+    }
+  }
+
+  /** Also copies the large keys, the keys that failed, and the streams whose groups have changed. */
+  async #updateAll({ streamCalls, groupCreations, databases }: SourceActivity): Promise<void> {
+    const { named, options } = this.#deps
+    const { streams } = this.backlog
+    await this.#update([...this.backlog.retries(Infinity), ...this.backlog.takeRested(Infinity)], 'all')
+    if (streamCalls === this.#atMirror?.streamCalls) return
+    if (groupCreations !== this.#atMirror?.groupCreations)
+      for await (const key of this.#updater.listStreams(options.selection, named === null ? databases : []))
+        streams.add(key, null)
+    await this.#updateKeys(await this.#updater.withOtherGroups([...streams.entries.keys()]), 'all')
+  }
+
+  /** Updates the keys of the feed, and `more`. */
+  async #update(
+    more: readonly string[],
+    rested: ReadonlySet<string> | 'all',
+  ): Promise<Update & { readonly activity: SourceActivity }> {
+    const { feed, named } = this.#deps
+    const since = feed.changed.values().next().value ?? performance.now()
+    const keys = [...new KeySet([...feed.take(), ...more])]
+    this.inProgress = { keys: keys.length, since }
+    // This follows the reports, so it lists the database of each of their keys.
+    const activity = await this.#readActivity()
+    if (named === null) await this.#updater.followIfUsed(activity.databases, keys)
+    const update = await this.#updateKeys(keys, rested)
+    this.inProgress = null
+    this.#absent = update.absent
+    return { ...update, activity }
+  }
+
+  async #updateKeys(keys: readonly string[], rested: ReadonlySet<string> | 'all'): Promise<Update> {
+    for (const key of keys) this.backlog.failures.delete(key)
+    this.#rested = rested
+    const update = await this.#updater.update(keys)
+    for (const key of update.absent) this.backlog.forget(key)
+    return update
+  }
+}

@@ -259,7 +259,9 @@ it('a script earns work for a large value that an earlier program of its lane ha
 
 it('a script earns work for rewriting a value that an earlier program of its lane has written', () => {
   const long = part(script("redis.call('set', KEYS[1], redis.call('get', KEYS[1])) while true do end"))
-  expect(newShard().run([[part(`set @s ${'x'.repeat(200_000)}`), long]])).toEqual([[['OK'], 'tooLarge']])
+  expect(newShard().run([[part(`set @s ${'x'.repeat(200_000)}`), long]])).toMatchObject([
+    [[{ text: 'OK' }], 'tooLarge'],
+  ])
 })
 
 it('the scripts of a lane that edit a long string copy it once', () => {

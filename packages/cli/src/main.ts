@@ -40,7 +40,7 @@ export async function main(args: readonly string[], launch: Launch = {}): Promis
     input: (bytesMax) => readInput(bytesMax, interruption.signal),
     inputChunks: () => addAbortSignal(interruption.signal, process.stdin),
     signal: interruption.signal,
-    secondSignal: () => secondSignal(interruption),
+    secondSignal: async () => (await import('./terminal/second-signal.ts')).secondSignal(interruption),
     screen: {
       inIsTerminal: isatty(0),
       outIsTerminal: isatty(1),
@@ -71,15 +71,6 @@ function start(args: readonly string[], context: CliContext): Promise<ExitCode> 
   if (args[0] === SUPERVISOR_ARGUMENT) return runSupervisor(context)
   if (args[0] === WATCHDOG_ARGUMENT) return runWatchdog(args[1] ?? '')
   return run(args, context)
-}
-
-async function secondSignal(first: AbortController): Promise<AbortSignal> {
-  const { onStopSignals } = await import('@quorate/server')
-  const second = new AbortController()
-  setMaxListeners(0, second.signal)
-  const abort = (): void => second.abort()
-  onStopSignals(first.signal, { stop: () => first.abort(), force: abort, fastStop: abort })
-  return second.signal
 }
 
 /** Reads one line from standard input. With `terminal: false`, Ctrl-C still raises SIGINT and aborts the command as usual. */

@@ -30,7 +30,7 @@ interface Request {
   readonly reject: (error: Error) => void
 }
 
-export interface Subscriber {
+export interface MessageListener {
   readonly message: (payload: RespReply) => void
   readonly closed: () => void
 }
@@ -45,7 +45,7 @@ export class RedisSocket {
   readonly #requests: Request[] = []
   #unsent = ''
   #failure: Error | null = null
-  #subscriber: Subscriber | null = null
+  #subscriber: MessageListener | null = null
 
   private constructor(url: RedisUrl, { timeout, signal }: CallOptions) {
     this.#address = formatAddress(url)
@@ -130,7 +130,7 @@ export class RedisSocket {
   }
 
   /** Afterwards, the server accepts only PING. */
-  async subscribe(channel: string, subscriber: Subscriber): Promise<void> {
+  async subscribe(channel: string, subscriber: MessageListener): Promise<void> {
     this.#subscriber = subscriber
     await this.send(['SUBSCRIBE', channel])
   }

@@ -6,7 +6,7 @@ import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { batchesOf } from '../../src/copy/database.ts'
 import { resolveEnd } from '../../src/copy/end-flags.ts'
-import { Backlog, LARGE_KEY_REST_MS } from '../../src/copy/follow/backlog.ts'
+import { KeyBacklog, LARGE_KEY_REST_MS } from '../../src/copy/follow/backlog.ts'
 import { BoundedKeys } from '../../src/copy/follow/bounded-keys.ts'
 import { RedisConnection } from '../../src/copy/redis-connection.ts'
 import { parseRedisUrl } from '../../src/copy/redis-url.ts'
@@ -120,7 +120,7 @@ test('a set of keys refuses those beyond its bound, says so, and has room again 
 })
 
 test('a large key waits until it has rested, and twice as long after each copy', () => {
-  const backlog = new Backlog(0)
+  const backlog = new KeyBacklog(0)
   for (const at of [0, 1]) backlog.postpone('board', at)
   expect([0, 1, 2].map((ms) => backlog.takeRested(LARGE_KEY_REST_MS + ms))).toEqual([[], ['board'], []])
   backlog.postpone('board', 0)

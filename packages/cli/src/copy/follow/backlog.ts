@@ -16,7 +16,7 @@ interface LargeKey {
   restMs: number
 }
 
-export class Backlog {
+export class KeyBacklog {
   /** The first failure of each key's latest attempt. */
   readonly failures: BoundedKeys<KeyFailure> = new BoundedKeys()
   /** Their groups change without a report. Some of these keys may be gone. */

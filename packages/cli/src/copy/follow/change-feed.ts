@@ -14,7 +14,7 @@ import { BoundedKeys } from './bounded-keys.ts'
 
 const CHANNEL = '__redis__:invalidate'
 
-export class ChangeFeed {
+export class TrackingFeed {
   readonly #selection: PrefixSelection
   readonly #sockets: RedisSocket[] = []
   readonly #loss = new AbortController()

@@ -20,7 +20,7 @@ import { formatAddress } from '../redis-url.ts'
 import { checkSameProcess, type Info } from '../server-info.ts'
 import { shown } from '../sweep.ts'
 import { untilConnected } from '../transient-failures.ts'
-import { ChangeFeed } from './change-feed.ts'
+import { TrackingFeed } from './change-feed.ts'
 import { Synchronizer } from './synchronizer.ts'
 
 export interface FollowerDeps {
@@ -46,7 +46,7 @@ export class Follower {
   writer: string | null = null
   readonly #deps: FollowerDeps
   #synchronizer: Synchronizer | null = null
-  #feed: ChangeFeed | null = null
+  #feed: TrackingFeed | null = null
   /** By the address of each primary of the source. */
   readonly #firstInfos = new Map<string, Info>()
   /** The counts of all passes so far. They go on changing while their passes run. */
@@ -80,7 +80,7 @@ export class Follower {
     const { ends, ending, say } = this.#deps
     for (let waitsForServer = false; ; waitsForServer = true) {
       const call = { ...ends.call, waitsForServer }
-      const listen = (): Promise<[Database, ChangeFeed]> => this.#listen()
+      const listen = (): Promise<[Database, TrackingFeed]> => this.#listen()
       const [source, feed] = await (waitsForServer ? untilConnected(listen, call) : listen())
       const signal = AbortSignal.any([call.signal, feed.signal])
       setMaxListeners(0, signal)
@@ -122,10 +122,10 @@ export class Follower {
   }
 
   /** The feed begins before the first scan, so no change falls between the two. */
-  async #listen(): Promise<[Database, ChangeFeed]> {
+  async #listen(): Promise<[Database, TrackingFeed]> {
     const { ends, named, options } = this.#deps
     const source = await Database.open(ends.from, named?.[0]?.from ?? 0, ends.call)
-    const feed = new ChangeFeed(options.selection)
+    const feed = new TrackingFeed(options.selection)
     feed.signal.addEventListener('abort', () => source.close())
     try {
       this.#checkRestarts(source)
@@ -147,7 +147,7 @@ export class Follower {
     }
   }
 
-  #synchronizerOf(ends: Ends, source: Database, feed: ChangeFeed): Synchronizer {
+  #synchronizerOf(ends: Ends, source: Database, feed: TrackingFeed): Synchronizer {
     const onMirror = (run: DatabaseCopy, passes: Passes): void => {
       this.mirror = { run, passes }
       this.#allCounts.push(passes.counts)

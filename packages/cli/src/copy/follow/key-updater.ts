@@ -11,7 +11,7 @@ import { headerCommands, headerOf, isExpiring } from '../source-key.ts'
 import { haveEqualGroups } from '../stream-pages.ts'
 import { askSource, isImpossible } from '../sweep.ts'
 
-export interface Update {
+export interface KeyUpdate {
   /** A key that has changed otherwise than by expiring, or null. */
   written: string | null
   /** The keys that no followed database of the source has. */
@@ -60,8 +60,8 @@ export class KeyUpdater {
       }
   }
 
-  async update(keys: readonly string[]): Promise<Update> {
-    const update: Update = { written: null, absent: new KeySet(keys) }
+  async update(keys: readonly string[]): Promise<KeyUpdate> {
+    const update: KeyUpdate = { written: null, absent: new KeySet(keys) }
     for (const pair of this.#pairs.values())
       await forEachBatch(chunksOf(keys), async (batch) => {
         const answers = await askSource(pair.source, batch)
@@ -122,7 +122,7 @@ export class KeyUpdater {
   }
 
   /** As in a mirror, the locks of Quorate's client stay. */
-  async #delete(pair: DatabasePair, keys: readonly string[], update: Update): Promise<void> {
+  async #delete(pair: DatabasePair, keys: readonly string[], update: KeyUpdate): Promise<void> {
     const { target } = pair
     const headers = await target.pipeline(keys.map((key) => ({ key, commands: headerCommands(target, key) })))
     const deleteOne = async (key: string, at: number): Promise<void> => {

@@ -10,9 +10,9 @@ import { isLarge } from '../large-keys.ts'
 import { type CopyOptions, type PassObserver, Passes } from '../passes.ts'
 import { shown } from '../sweep.ts'
 import { mayEvict } from '../target-checks.ts'
-import { Backlog } from './backlog.ts'
-import type { ChangeFeed } from './change-feed.ts'
-import { KeyUpdater, type Update } from './key-updater.ts'
+import { KeyBacklog } from './backlog.ts'
+import type { TrackingFeed } from './change-feed.ts'
+import { KeyUpdater, type KeyUpdate } from './key-updater.ts'
 import { readActivity, type SourceActivity } from './source-activity.ts'
 
 export interface SynchronizerDeps {
@@ -21,7 +21,7 @@ export interface SynchronizerDeps {
   /** Null for all databases. */
   readonly named: readonly Mapping[] | null
   readonly options: CopyOptions
-  readonly feed: ChangeFeed
+  readonly feed: TrackingFeed
   /** Any database of the source, with the primaries that the feed listens to. */
   readonly source: Database
   /** Gets each mirror of all keys as it begins. */
@@ -32,7 +32,7 @@ export interface SynchronizerDeps {
 const QUIET_MS = 1_000
 
 export class Synchronizer {
-  backlog: Backlog = new Backlog(performance.now())
+  backlog: KeyBacklog = new KeyBacklog(performance.now())
   /** The passes over single keys. */
   readonly passes: Passes
   /** The keys that are being updated, and the time at which the first of them was reported. */
@@ -158,7 +158,7 @@ export class Synchronizer {
     const { ends, named, options, feed, onMirror } = this.#deps
     this.isMirroring = true
     this.#atMirror = activity
-    this.backlog = new Backlog(performance.now())
+    this.backlog = new KeyBacklog(performance.now())
     feed.clear()
     const passes = new Passes(
       options,
@@ -205,7 +205,7 @@ export class Synchronizer {
   async #update(
     more: readonly string[],
     rested: ReadonlySet<string> | 'all',
-  ): Promise<Update & { readonly activity: SourceActivity }> {
+  ): Promise<KeyUpdate & { readonly activity: SourceActivity }> {
     const { feed, named } = this.#deps
     const since = feed.changed.values().next().value ?? performance.now()
     const keys = [...new KeySet([...feed.take(), ...more])]
@@ -219,7 +219,7 @@ export class Synchronizer {
     return { ...update, activity }
   }
 
-  async #updateKeys(keys: readonly string[], rested: ReadonlySet<string> | 'all'): Promise<Update> {
+  async #updateKeys(keys: readonly string[], rested: ReadonlySet<string> | 'all'): Promise<KeyUpdate> {
     for (const key of keys) this.backlog.failures.delete(key)
     this.#rested = rested
     const update = await this.#updater.update(keys)

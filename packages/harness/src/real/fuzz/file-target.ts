@@ -65,6 +65,7 @@ const unusedContext: Omit<CliContext, 'out' | 'err'> = {
   prompt: unused,
   input: unused,
   inputChunks: unused,
+  secondSignal: unused,
   connect: unused,
   drainOutput: () => Promise.resolve(true),
   signal: new AbortController().signal,

@@ -12,7 +12,7 @@ import { Backoff, isConnectionFailure, isTransient, placesToRepeat } from './tra
 
 export class RedisConnection {
   readonly url: RedisUrl
-  /** Set by the owner, once the server has told it. */
+  /** Set by the owner, from the reply to INFO. */
   isQuorate = false
   /** Set by the owner for a server that can lose its keys in a restart. A new socket must then reach the same process. */
   firstInfo: Info | null = null

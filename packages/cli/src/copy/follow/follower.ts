@@ -1,4 +1,4 @@
-// Runs `quorate copy --follow`: it follows the source until it is told to end, and then proves that the writers have stopped
+// Runs `quorate copy --follow`: it follows the source until it gets a signal, and then checks that the writers have stopped
 // (docs/correctness.md, rule 44). If the change feed is lost, everything begins again with a mirror.
 import assert from 'node:assert/strict'
 import { setMaxListeners } from 'node:events'

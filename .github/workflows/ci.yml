@@ -27,6 +27,10 @@ jobs:
         with:
           # The run `upgrade` can build an earlier release from its commit.
           fetch-depth: 0
+      # The Redis that the port is compared with comes from conda-forge.
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # Each script installs and builds first. GitHub sets CI, so a skipped test is a failure.
       - run: npm run ${{ matrix.script }}

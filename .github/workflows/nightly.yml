@@ -18,6 +18,10 @@ jobs:
         with:
           # The run `upgrade` can build an earlier release from its commit.
           fetch-depth: 0
+      # The Redis that the port is compared with comes from conda-forge.
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm run test:nightly -- --minutes 270 --out nightly
       - if: failure()

@@ -3,6 +3,9 @@
 const INT64_MIN = -(2n ** 63n)
 /** Enough digits to tell an exact half from a number close to it. */
 const EXACT_DIGITS = 45
+/** Redis prints a very large or small number without an exponent if it needs at most this many decimal places, or trailing zeros. */
+const PLAIN_PLACES_MAX = 6
+const PLAIN_ZEROS_MAX = 7
 /** Every safe integer is below the next power. */
 const POWERS_OF_TEN = Array.from({ length: 16 }, (_, exponent) => 10 ** exponent)
 
@@ -50,6 +53,22 @@ export function formatDouble(value: number, precision: number): string {
   if (exponent < -4 || exponent >= precision)
     return `${sign}${withPoint(digits, 1)}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`
   return sign + (exponent < 0 ? `0.${'0'.repeat(-exponent - 1)}${digits}` : withPoint(digits, exponent + 1))
+}
+
+/** Prints a score or another double of a reply or command: the fewest digits that identify the number, in the notation that Redis picks. */
+export function formatShortest(value: number): string {
+  if (Number.isNaN(value)) return 'nan'
+  if (value === 0 || !Number.isFinite(value)) return formatDouble(value, 1)
+  const size = Math.abs(value)
+  if (Number.isSafeInteger(value) || (size >= 1e-3 && size < 1e4)) return String(value)
+  if (Number.isInteger(value) && size <= 2 ** 62) return String(BigInt(value))
+  const scientific = value.toExponential()
+  const [mantissa = '', exponent] = scientific.split('e')
+  const digits = mantissa.replaceAll(/\D/g, '')
+  const places = digits.length - 1 - Number(exponent)
+  if (places > PLAIN_PLACES_MAX || -places > PLAIN_ZEROS_MAX) return scientific
+  // From 1e21 on, `String` would use an exponent.
+  return places > 0 ? String(value) : `${value < 0 ? '-' : ''}${digits}${'0'.repeat(-places)}`
 }
 
 /** Returns the bytes of a printed number. For so few, a loop is twice as fast as `Buffer.from`. */

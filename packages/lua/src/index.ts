@@ -1,4 +1,4 @@
-export { formatDouble } from './c-numbers.ts'
+export { formatShortest } from './c-numbers.ts'
 export { LuaEngine } from './engine.ts'
 export { type ScriptLimit, scriptLimits } from './limits.ts'
 export { type LuaReply, type ScriptCall, type ScriptResult, WAITS } from './script-call.ts'

@@ -4,6 +4,7 @@ import { openBit } from './libraries/bit.ts'
 import { openCjson } from './libraries/cjson.ts'
 import { openCmsgpack } from './libraries/cmsgpack.ts'
 import { installConversions } from './libraries/conversions.ts'
+import { openOs } from './libraries/os.ts'
 import { installRandom } from './libraries/random.ts'
 import { openRedis, resumeCommand } from './libraries/redis.ts'
 import { openStruct } from './libraries/struct.ts'
@@ -128,6 +129,7 @@ export class LuaInterpreter {
       cmsgpack: openCmsgpack,
       struct: openStruct,
       bit: openBit,
+      os: openOs,
     }
     for (const [name, open] of Object.entries(libraries)) {
       api.lua_createtable(main, 0, 0)

@@ -1,5 +1,5 @@
 // Converts the value that a script returns to a reply, by Redis's rules. No metamethod runs.
-import { formatDouble, toInt64 } from './c-numbers.ts'
+import { formatShortest, toInt64 } from './c-numbers.ts'
 import { ScriptLimitError, scriptLimits } from './limits.ts'
 import type { ScriptRespVersion } from './push-reply.ts'
 import type { LuaReply } from './script-call.ts'
@@ -126,7 +126,7 @@ export class ResultReader {
   #readTagged(tag: (typeof TAGS)[number][0], depth: number): LuaReply | undefined {
     const lua = this.#lua
     const L = this.#thread
-    if (tag === 'double') return { double: formatDouble(lua.api.lua_tonumber(L, -1), 17) }
+    if (tag === 'double') return { double: formatShortest(lua.api.lua_tonumber(L, -1)) }
     if (tag === 'verbatim_string') return this.#readVerbatim()
     if (tag === 'map') return { map: this.#readEntries(depth, true) }
     if (tag === 'set') return { set: this.#readEntries(depth, false) }

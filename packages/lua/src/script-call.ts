@@ -44,8 +44,8 @@ export interface ScriptCall {
    * allowed only with `mayWait`, which is false where the script cannot yield.
    */
   call(argv: readonly Buffer[], resp: 2 | 3, mayWait: boolean): LuaReply | typeof WAITS
-  /** Answers `redis.acl_check_cmd`, with `null` for an unknown command. Without this method, every command is allowed. */
-  mayCall?(argv: readonly Buffer[]): boolean | null
+  /** Answers `redis.acl_check_cmd`, with an error for an unknown or malformed command. Without this method, every command is allowed. */
+  mayCall?(argv: readonly Buffer[]): boolean | { readonly error: string }
 }
 
 export interface ScriptResult {

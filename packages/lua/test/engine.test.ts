@@ -10,7 +10,7 @@ it.each<[string, unknown]>([
   ['{2^60, 1e300}', [2n ** 60n, -(2n ** 63n)]],
   ['{1, ok = "a\\r\\nb"}', { status: 'a  b' }],
   ['{1, ok = 2}', [1]],
-  ['{double = 0.1}', { double: '0.10000000000000001' }],
+  ['{double = 0.1}', { double: '0.1' }],
   ['{{map = {5}}, {set = {5}}}', [{ map: [1, 5] }, { set: [1] }]],
   ['redis.call("x", 2^53, 1.5, 1e21)', ['x', '9007199254740992', '1.5', '1e+21']],
   ['redis.pcall("x", {})', errorWith('must be strings or integers')],

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { LuaEngine } from '../src/index.ts'
 import { callOf, errorWith, finish, replyOf } from './support.ts'
 
-it.each(['io', 'os', 'debug', 'require', 'dofile', 'loadfile', 'print', 'newproxy'])(
+it.each(['io', 'debug', 'require', 'dofile', 'loadfile', 'print', 'newproxy'])(
   'the sandbox has no global %s',
   (name) => {
     expect(replyOf(`return ${name}`)).toEqual(errorWith(`nonexistent global variable '${name}'`))
@@ -29,7 +29,7 @@ it('a script cannot change any table that outlives the script', () => {
     end
     visit(_G) visit(getmetatable('')) visit(getfenv(0)) visit(loadstring(''))
     return {count, changed}`
-  expect(replyOf(script)).toEqual([12, 0])
+  expect(replyOf(script)).toEqual([13, 0])
 })
 
 it.each([

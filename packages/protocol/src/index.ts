@@ -316,6 +316,7 @@ export {
 export {
   BASE_LEVEL,
   BUS_LOSS_LEVEL,
+  REDIS_7_4_LEVEL,
   clusterLevelFromFeatures,
   directoryFormatOf,
   ENTRY_CLASSES_LEVEL,

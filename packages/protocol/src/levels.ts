@@ -13,6 +13,9 @@ export const LEVEL_MIN: number = 16
 /** The level of a peer that reads the bus messages about late and lost messages. They are never stored, so the cluster need not have it. */
 export const BUS_LOSS_LEVEL: number = 17
 
+/** The level from which every leader serves the commands and options of Redis 7.4, so that the Redis port may report that version. */
+export const REDIS_7_4_LEVEL: number = 17
+
 // The next levels are those of stored data. A follower looks for them in what it is sent, and raises its directory's format first.
 
 /** The level of sections of version 3, of commands with `visibleOnly`, and of the stored answer `undecided`. */

@@ -36,6 +36,7 @@ export {
   type ProgramCommand,
 } from './program/body.ts'
 export {
+  isEmptyReply,
   decodeProgramReply,
   encodeProgramReply,
   type ProgramReply,
@@ -57,3 +58,4 @@ export * from './values.ts'
 export { lowerCaseOf } from './words.ts'
 export { mainThreadBudget } from './work-limit.ts'
 export { areFlushOptions } from './keys/flush.ts'
+export { waitAofReply, waitReply } from './wait.ts'

@@ -13,7 +13,7 @@ import { genericCommands } from './keys/keys.ts'
 import { sortCommands } from './keys/sort.ts'
 import type { Reply } from './reply.ts'
 import { keyListingCommands } from './keys/keys-and-scan.ts'
-import { wait } from './wait.ts'
+import { waitCommands } from './wait.ts'
 import { bitCountCommands } from './strings/bit-counts.ts'
 import { bitFieldCommands } from './strings/bit-fields.ts'
 import { bitCommands } from './strings/bits.ts'
@@ -41,7 +41,7 @@ export const commandsInScripts: ReadonlyMap<string, CountedCommand> = withLookup
   ...keyCommands,
   ...keylessCommands,
   ...keyListingCommands,
-  wait,
+  ...waitCommands,
 })
 
 export const commandsInPrograms: ReadonlyMap<string, CountedCommand> = withLookupRules({

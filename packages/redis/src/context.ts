@@ -32,8 +32,7 @@ export interface ClientState extends KnownClient {
   version: RespVersion
   name: string
   library: string
-  /** The major version of the library, or 0 if it has not reported one. */
-  libraryMajor: number
+  libraryVersion: string
   /** The stored number of the selected database, which is 16 to 31 at the plain port. */
   database: number
   /**
@@ -81,7 +80,7 @@ export const newClient = (
   version: 2,
   name: '',
   library: '',
-  libraryMajor: 0,
+  libraryVersion: '',
   database: storedDatabase(0, settings),
   refusedDatabase: null,
   settings,

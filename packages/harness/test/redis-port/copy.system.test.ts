@@ -30,10 +30,10 @@ function fileWith(name: string, text: string): string {
   return path.join(directory, name)
 }
 
-/** Returns XINFO STREAM FULL without its layout in memory, and with all times as "now" or "old". */
+/** Returns XINFO STREAM FULL without its layout in memory and the field that Redis 7.0 lacks, and with all times as "now" or "old". */
 async function streamState(redis: Redis, key: string): Promise<string> {
   return JSON.stringify(await redis.xinfo('STREAM', key, 'FULL', 'COUNT', 0))
-    .replaceAll(/"radix-tree-\w+",\d+,/g, '')
+    .replaceAll(/"(?:radix-tree-\w+|active-time)",\d+,/g, '')
     .replaceAll(/\b\d{13}\b/g, (time) => (Date.now() - Number(time) > 3_000_000 ? 'old' : 'now'))
 }
 

@@ -1,5 +1,6 @@
 // Why a test is skipped on a system that lacks something. `npm test` ends with these reasons. CI has to be able to run every test.
 import type { TestContext } from 'vitest'
+import { findReferenceRedis, REFERENCE_MISSING } from '../../src/real/redis-comparison/reference-redis.ts'
 import { skipReasonFor } from '../../src/shared/os/debian-package.ts'
 import { EXIT_SKIPPED } from '../../src/shared/os/errors.ts'
 import type { Ended } from './run-built.ts'
@@ -11,6 +12,11 @@ export const INSTALL_MS_MAX = 300_000
 export function skipWithout({ skip }: TestContext, packages: Readonly<Record<string, string>>): void {
   const lack = skipReasonFor(packages)
   skip(lack !== null, lack ?? '')
+}
+
+/** Skips a test that needs the reference Redis, where it is not installed. In CI it installs that server. */
+export async function skipWithoutReferenceRedis({ skip }: TestContext): Promise<void> {
+  skip((await findReferenceRedis()) === null, REFERENCE_MISSING)
 }
 
 /** Skips a test whose program has said that this system lacks something. */

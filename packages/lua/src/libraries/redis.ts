@@ -1,6 +1,6 @@
-// The `redis` table of Redis 7.0.
+// The `redis` table of Redis 7.4.
 import { createHash } from 'node:crypto'
-import { asciiBytes, formatDouble, formatFuel } from '../c-numbers.ts'
+import { asciiBytes, formatFuel, formatShortest } from '../c-numbers.ts'
 import { ScriptLimitError, scriptLimits } from '../limits.ts'
 import { pushRecord, pushReply } from '../push-reply.ts'
 import { trimLineBreaksAtEnd } from '../result-reader.ts'
@@ -21,8 +21,8 @@ const CONSTANTS = {
   REPL_SLAVE: 2,
   REPL_REPLICA: 2,
   REPL_ALL: 3,
-  REDIS_VERSION: '7.0.15',
-  REDIS_VERSION_NUM: 0x07_00_0f,
+  REDIS_VERSION: '7.4.12',
+  REDIS_VERSION_NUM: 0x07_04_0c,
 }
 const COMMAND_FUEL = 300
 const HASH_FUEL = 2_000
@@ -60,7 +60,7 @@ export function openRedis(deps: RedisLibraryDeps, main: Thread): void {
     },
     // Replicas must be equal, so every write is replicated whatever the script asks for.
     set_repl: (L) => {
-      if (api.lua_gettop(L) !== 1) raise(lua, L, 'ERR redis.set_repl() requires two arguments.')
+      if (api.lua_gettop(L) !== 1) raise(lua, L, 'ERR redis.set_repl() requires one argument.')
       if ((api.lua_tonumber(L, 1) & ~CONSTANTS.REPL_ALL) === 0) return 0
       return raise(
         lua,
@@ -73,7 +73,7 @@ export function openRedis(deps: RedisLibraryDeps, main: Thread): void {
       const argv = takeArguments(lua, L)
       if (!Array.isArray(argv)) raise(lua, L, argv.error)
       const isAllowed = deps.state.script.mayCall?.(argv)
-      if (isAllowed === null) raise(lua, L, 'ERR Invalid command passed to redis.acl_check_cmd()')
+      if (typeof isAllowed === 'object') raise(lua, L, isAllowed.error)
       return answer(L, isAllowed ?? true)
     },
     // These two behave as they do in Redis outside its debugger.
@@ -155,10 +155,10 @@ function takeArguments(lua: LuaInstance, L: Thread): Buffer[] | { error: string 
     const address = lua.int32At(L + stateLayout.base) + (index - 1) * valueLayout.bytes
     const type = lua.int32At(address + valueLayout.type)
     if (type === luaType.number) {
-      // Lua's own conversion would keep only 14 digits.
+      // Lua's own conversion would keep only 14 digits. Adding 0 turns -0 into 0, as Redis does.
       const value = api.lua_tonumber(L, index)
       lua.charge(formatFuel(value))
-      argv.push(asciiBytes(formatDouble(value, 17)))
+      argv.push(asciiBytes(formatShortest(value + 0)))
     } else if (type === luaType.string) {
       const string = lua.int32At(address)
       const length = lua.int32At(string + stringLayout.length)
@@ -209,7 +209,7 @@ function checkLogArguments(lua: LuaInstance, L: Thread): number {
   const level = Math.trunc(api.lua_tonumber(L, 1))
   return level >= CONSTANTS.LOG_DEBUG && level <= CONSTANTS.LOG_WARNING
     ? 0
-    : raise(lua, L, 'ERR Invalid debug level.')
+    : raise(lua, L, 'ERR Invalid log level.')
 }
 
 function raise(lua: LuaInstance, L: Thread, error: string): never {

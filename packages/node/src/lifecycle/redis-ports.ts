@@ -28,6 +28,8 @@ export class RedisPorts {
       this.#deps?.broker.ports.listen(handler)
     },
     reachesLeader: () => this.#deps !== null && reachesLeader(this.#deps),
+    hasLevel: (level) =>
+      this.#deps === null || this.#deps.plan.record.epoch === 0 || this.#deps.level.has(level),
     members: () => (this.#deps === null ? [] : membersOf(this.#deps)),
     shardMap: () => this.#deps?.map.withCurrentLimit ?? null,
     clockAheadMs: () => this.#deps?.peerHealth.clockAheadMs() ?? null,

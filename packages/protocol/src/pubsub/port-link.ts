@@ -36,6 +36,8 @@ export interface PortReadCounter {
 export interface ClusterContact {
   /** Returns true if the node reaches the leader of at least one shard. */
   reachesLeader(): boolean
+  /** Returns true if the cluster has this feature level. A node without a plan takes its cluster for new, and so for up to date. */
+  hasLevel(level: number): boolean
   /** Returns each member once, or none until the node has started. */
   members(): readonly ClusterMember[]
   /** Returns the node's shard map, or null until it has one. Unlike in a client's map, `bytesMax` follows changes of the limit. */

@@ -1,11 +1,10 @@
 // The scores of sorted sets, as text and as bytes that sort like the numbers.
-import { formatDouble } from '@quorate/lua'
+import { formatShortest } from '@quorate/lua'
 import { parseInteger } from '../values.ts'
 import { NO_BYTES } from '../formats/page.ts'
 import { PrefixedItem } from '../formats/prefixed-item.ts'
 
 export const SCORE_BYTES = 8
-const DIGITS = 17
 const DECIMAL = /^[+-]?(\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i
 const HEXADECIMAL = /^[+-]?0x([\da-f]+)(?:\.([\da-f]*))?(?:p([+-]?\d+))?$/i
 const INFINITE = /^[+-]?inf(?:inity)?$/i
@@ -31,8 +30,8 @@ export function parseScore(argument: Buffer): number | null {
   return score === 0 && /[1-9]/.test(DECIMAL.exec(text)?.[1] ?? '') ? null : score
 }
 
-/** Formats like C's `%.17g`, which Redis 7.0 uses. Adding 0 turns -0 into 0, as in a stored score. */
-export const formatScore = (score: number): string => formatDouble(score + 0, DIGITS)
+/** Adding 0 turns -0 into 0, as in a stored score. */
+export const formatScore = (score: number): string => formatShortest(score + 0)
 
 /** The key is `score | name`. The score is big-endian, with its sign bit flipped, and all other bits too if it is negative. */
 export function scoreItem(score: number, name: Buffer): PrefixedItem {

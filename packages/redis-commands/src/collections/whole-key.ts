@@ -4,12 +4,12 @@ import { Collection } from './collection.ts'
 import { freePages } from './free-pages.ts'
 import { withHost } from './host.ts'
 
-/** The closest encodings of Redis 7.0, for a collection without and with hashed names. */
+/** The closest encodings of Redis 7.4, for a small and for a large collection. */
 const encodings = {
   hash: ['listpack', 'hashtable'],
-  set: ['hashtable', 'hashtable'],
+  set: ['listpack', 'hashtable'],
   zset: ['listpack', 'skiplist'],
-  list: ['quicklist', 'quicklist'],
+  list: ['listpack', 'quicklist'],
   stream: ['stream', 'stream'],
 } as const
 
@@ -35,7 +35,10 @@ export function describeCollection(
   const collection = withHost(context, (host) => Collection.at(host, key))
   return (
     collection && {
-      encoding: encodings[collection.type][collection.isHashed ? 1 : 0],
+      encoding:
+        encodings[collection.type][
+          collection.isHashed || collection.openedBytes > collection.headBytesMax ? 1 : 0
+        ],
       bytes: collection.openedBytes,
     }
   )

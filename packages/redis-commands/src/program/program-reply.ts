@@ -46,7 +46,7 @@ export type ProgramReply =
   | { readonly type: 'tooLarge'; readonly error: ErrorReply }
 
 /** Returns true if a blocked client must go on waiting. As in Redis, a key of another type does not end its wait. */
-export const isEmptyReply = (reply: Reply): boolean =>
+export const isEmptyReply = (reply: unknown): boolean =>
   reply === 0 || reply === NULL_ARRAY || (reply instanceof ErrorReply && reply.text === wrongType.text)
 
 // Only append to this table, because sessions store the numbers.

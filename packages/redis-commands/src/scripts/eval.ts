@@ -162,10 +162,17 @@ function call(
   }
 }
 
-function mayCall(argv: readonly Buffer[], context: CommandContext, host: ProgramHost): boolean | null {
+function mayCall(
+  argv: readonly Buffer[],
+  context: CommandContext,
+  host: ProgramHost,
+): boolean | { error: string } {
   const name = commandNameOf(argv)
   const command = commandsInScripts.get(name)
-  if (command === undefined) return notInScripts.has(name) ? false : null
+  if (command === undefined)
+    return notInScripts.has(name) ? false : { error: 'ERR Invalid command passed to redis.acl_check_cmd()' }
+  if (!acceptsCount(command, argv.slice(1)))
+    return { error: 'ERR Wrong number of args for redis.acl_check_cmd()' }
   return keysIn(command, argv.slice(1)).every((key) =>
     host.may(command.isReadOnly ? 'read' : 'write', keyOf(context, key)),
   )

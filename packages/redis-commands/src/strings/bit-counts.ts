@@ -22,16 +22,30 @@ interface BitRange {
   readonly last: number
 }
 
-/** Parses `start end [BYTE | BIT]`. Negative indexes are relative to the end of the string. */
-function parseBitRange(text: StringRanges, [start, end, unit]: readonly Buffer[]): BitRange {
-  const [first, last] = [start, end].map((given) => (given === undefined ? null : offsetOf(given)))
+/** Inclusive indexes, which count from the end of the string if they are negative. */
+interface IndexRange {
+  readonly start: number
+  readonly end: number
+  /** The bits that an index stands for. */
+  readonly width: 1 | 8
+}
+
+/** Parses `[start [end [BYTE | BIT]]]`. */
+function parseRange([start, end, unit, extra]: readonly Buffer[]): IndexRange {
+  if (extra !== undefined) return syntaxError()
+  const indexes = {
+    start: start === undefined ? 0 : offsetOf(start),
+    end: end === undefined ? -1 : offsetOf(end),
+  }
   const word = unit === undefined ? 'BYTE' : keywordOf(unit)
-  if (word !== 'BYTE' && word !== 'BIT') return syntaxError()
-  const width = word === 'BIT' ? 1 : 8
+  return word === 'BYTE' || word === 'BIT' ? { ...indexes, width: word === 'BIT' ? 1 : 8 } : syntaxError()
+}
+
+function bitRangeIn(text: StringRanges, { start, end, width }: IndexRange): BitRange {
   const length = (8 * text.length) / width
   const resolveIndex = (at: number): number => Math.max(0, at < 0 ? length + at : at)
-  const to = Math.min(last === null || last === undefined ? length - 1 : resolveIndex(last), length - 1)
-  return { first: resolveIndex(first ?? 0) * width, last: (to + 1) * width - 1 }
+  const to = Math.min(resolveIndex(end), length - 1)
+  return { first: resolveIndex(start) * width, last: (to + 1) * width - 1 }
 }
 
 /** Reads the bytes that hold a range, and returns them with the range's offsets in them. */
@@ -74,23 +88,23 @@ function findBit(context: CommandContext, whole: StringRanges, wanted: number, r
 }
 
 function bitcount([key = EMPTY_BUFFER, ...range]: readonly Buffer[], context: CommandContext): Reply {
+  const indexes = range.length === 1 ? syntaxError() : parseRange(range)
   const text = findString(context, keyOf(context, key))
   if (text === null) return 0
-  if (range.length === 1 || range.length > 3) return syntaxError()
-  const bits = parseBitRange(text, range)
   // Redis returns 0 if both indexes are negative and start > end, even if both would be clamped to the start of the string.
-  const [start = 0, end = 0] = range.slice(0, 2).map(offsetOf)
-  return start < 0 && end < 0 && start > end ? 0 : countOf(context, text, bits)
+  return indexes.end < indexes.start && indexes.start < 0
+    ? 0
+    : countOf(context, text, bitRangeIn(text, indexes))
 }
 
 function bitpos([key = EMPTY_BUFFER, bit, ...range]: readonly Buffer[], context: CommandContext): Reply {
   const wanted = integerOf(bit)
   if (wanted !== 0 && wanted !== 1) throw new CommandError('ERR The bit argument must be 1 or 0.')
+  const indexes = parseRange(range)
   const text = findString(context, keyOf(context, key))
   // Strings are treated as padded with infinite zeros, so a missing key is all zeros.
   if (text === null) return wanted === 0 ? 0 : -1
-  if (range.length > 3) return syntaxError()
-  const bits = parseBitRange(text, range)
+  const bits = bitRangeIn(text, indexes)
   const rest = { first: bits.first + FIRST_SEARCHED_BITS, last: bits.last }
   const early = findBit(context, text, wanted, {
     first: bits.first,

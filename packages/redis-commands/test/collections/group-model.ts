@@ -39,8 +39,8 @@ export class GroupModel {
     const ids = sorted(this.entries.keys())
       .filter((id) => id > group.lastDelivered)
       .slice(0, count)
+    group.consumers.add(owner)
     for (const id of ids) {
-      group.consumers.add(owner)
       group.lastDelivered = id
       if (needsAck) group.pending.set(id, { owner, deliveredAt: this.now, deliveries: 1 })
     }
@@ -56,6 +56,7 @@ export class GroupModel {
   }
 
   claim(group: ModelGroup, owner: string, idleMin: number, ids: readonly number[]): unknown[] {
+    group.consumers.add(owner)
     return ids.flatMap((id) => {
       const pending = group.pending.get(id)
       if (!this.entries.has(id)) group.pending.delete(id)
@@ -67,6 +68,7 @@ export class GroupModel {
 
   autoClaim(group: ModelGroup, owner: string, idleMin: number, start: number, count: number): unknown[] {
     const ids = sorted(group.pending.keys()).filter((id) => id >= start)
+    group.consumers.add(owner)
     const claimed: unknown[] = []
     const deleted: string[] = []
     let at = 0
@@ -108,7 +110,6 @@ export class GroupModel {
   }
 
   #deliver(group: ModelGroup, id: number, owner: string): unknown {
-    group.consumers.add(owner)
     group.pending.set(id, {
       owner,
       deliveredAt: this.now,

@@ -140,6 +140,7 @@ it('groups on tiny pages answer as a model does, and leave no record or page beh
               ['name', owner],
               ['pending', lists[at]?.length],
               ['idle', expect.any(Number)],
+              ['inactive', expect.any(Number)],
             ]),
           )
         }
@@ -168,12 +169,12 @@ it('a trim that rewrites the stream under a new id keeps its groups', () => {
   expect(send(host, 'XPENDING', KEY, 'g', '-', '+', 10)).toEqual(pending)
 })
 
-it('a consumer that finds nothing writes nothing', () => {
+it('a known consumer that finds nothing writes nothing', () => {
   const host = streamOf(1)
   host.send(...read('a', 'NOACK', 'STREAMS', KEY, '>'))
   host.now += 1_000
   host.isReadOnly = true
-  expect(send(host, ...read('new', 'STREAMS', KEY, '>'))).toBeNull()
+  expect(send(host, ...read('a', 'STREAMS', KEY, '>'))).toBeNull()
   expect(send(host, ...read('a', 'STREAMS', KEY, '0'))).toEqual([[KEY, []]])
   expect(send(host, 'XAUTOCLAIM', KEY, 'g', 'a', 0, 0)).toEqual(['0-0', [], []])
 })

@@ -12,7 +12,6 @@ import {
 import { offHeap } from '@quorate/protocol'
 import { checkSlots } from '../cluster/slots.ts'
 import type { PortCommand, CommandHandler, Context } from '../context.ts'
-import { causeOf } from '../protocol/error-causes.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
 import { probe } from '../programs/leader.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
@@ -107,9 +106,12 @@ export const xread: CommandHandler = async (args, context, request) => {
   if (timeoutMs === null) return runAsProgram(request, context)
   if (keys.length > KEYS_MAX) throw new CommandError(`ERR a blocking command takes at most ${KEYS_MAX} keys`)
   const resolved = await Promise.all(keys.map((key, at) => resolveId(context, key, ids[at] ?? EMPTY_BUFFER)))
-  const read = commandOf(context, [...request.argv.slice(0, -ids.length), ...resolved], keys, true)
-  const first = await runCommand(context, read)
+  const readFrom = (positions: readonly Buffer[]): PreparedCommand =>
+    commandOf(context, [...request.argv.slice(0, -ids.length), ...positions], keys, true)
+  const first = await runCommand(context, readFrom(resolved))
   if (!isNothing(first)) return first
+  // A stream that was read with `+` is empty. A poll with `+` would skip all but the last of the entries that arrive before it.
+  const read = readFrom(resolved.map((id) => (id.toString('latin1') === '+' ? word('0') : id)))
   const blocked = new BlockedClient(context, timeoutMs)
   // XREAD consumes no entries, so each client polls independently and can safely abandon its poll.
   longPoll(context, read, () => !blocked.isOver).then(
@@ -119,12 +121,8 @@ export const xread: CommandHandler = async (args, context, request) => {
   return blocked.reply
 }
 
-/** As in Redis, a consumer that has waited gets at most this many entries unless it gives a COUNT. */
+/** A consumer that has waited gets at most this many entries unless it gives a COUNT. */
 const WOKEN_COUNT_DEFAULT = 1_000
-
-/** True for the errors of a stream or group that is gone. The next poll then ends the wait with the error for blocked consumers. */
-const isGone = (reply: CommandReply): boolean =>
-  causeOf(reply) === 'noGroup' || causeOf(reply) === 'wrongType'
 
 /** Runs XREADGROUP once. A busy consumer skips the read-only attempt. */
 async function readFirst(context: Context, read: PreparedCommand): Promise<CommandReply> {
@@ -150,9 +148,8 @@ export const xreadgroup: CommandHandler = async (args, context, request) => {
   const leaves = keys.map((key) => {
     const argv = [word('xreadgroup'), word('GROUP'), group, consumer, ...options, key, NEW_ENTRIES]
     const pop = (): Promise<CommandReply> =>
-      runCommand(context, commandOf(context, argv, [key], false)).then(
-        (reply) => (isGone(reply) ? null : reply),
-        (error: unknown) => (isTransient(error) ? null : errorReplyOf(error)),
+      runCommand(context, commandOf(context, argv, [key], false)).catch((error: unknown) =>
+        isTransient(error) ? null : errorReplyOf(error),
       )
     return joinQueue(context, commandOf(context, [word('xundelivered'), key, group], [key], true), {
       blocked,

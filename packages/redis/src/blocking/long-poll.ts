@@ -1,10 +1,9 @@
 // Waits for data with a read-only program, which the leader holds for up to a second. Waiting therefore writes nothing to the log.
 import { QuorateError } from '@quorate/client'
-import { NULL_ARRAY } from '@quorate/redis-commands'
+import { isEmptyReply } from '@quorate/redis-commands'
 import type { Context } from '../context.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { runOne } from '../programs/run-program.ts'
-import { causeOf } from '../protocol/error-causes.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import { sleep } from '../state/port-runtime.ts'
 
@@ -37,8 +36,7 @@ export async function longPoll(
     const nextAt = clock.monotonicMs() + INTERVAL_MS_MIN
     try {
       const reply = await runOne(context, { ...programOf([command], context), blocksIfEmpty: true })
-      // As in Redis, a key of another type does not end the wait.
-      if (reply !== 0 && reply !== NULL_ARRAY && causeOf(reply) !== 'wrongType') return reply
+      if (!isEmptyReply(reply)) return reply
     } catch (error) {
       if (!isTransient(error)) throw error
     }

@@ -9,6 +9,7 @@ import {
   syntaxError,
   wrongArgumentCount,
 } from '@quorate/redis-commands'
+import { REDIS_7_4_LEVEL } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import type { ClientQuery } from '../state/server-info.ts'
 
@@ -48,6 +49,12 @@ function killFilterOf(name: string, value: Buffer, caller: number): Partial<Clie
       return { type: typeOf(value) }
     case 'USER':
       return { user: value.toString() }
+    case 'MAXAGE': {
+      const seconds = parseLong(value)
+      if (seconds === null) throw new CommandError('ERR maxage is not an integer or out of range')
+      if (seconds < 1n) throw new CommandError('ERR maxage should be greater than 0')
+      return { ageMin: Number(seconds) }
+    }
     case 'SKIPME':
       if (keywordOf(value) === 'YES') return { except: caller }
       return keywordOf(value) === 'NO' ? { except: undefined } : syntaxError()
@@ -74,6 +81,8 @@ export async function killClients(args: readonly Buffer[], { client, server }: C
   // As in Redis, the last filter of a name counts, but each must be valid.
   for (let at = 0; at < args.length; at += 2)
     Object.assign(query, killFilterOf(keywordOf(args[at]), args[at + 1] ?? syntaxError(), client.id))
+  if (query.ageMin !== undefined && !server.hasLevel(REDIS_7_4_LEVEL))
+    throw new CommandError('ERR CLIENT KILL MAXAGE needs a finalized upgrade; run: quorate finalize-upgrade')
   return (await server.clients(query)).length
 }
 

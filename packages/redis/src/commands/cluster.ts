@@ -88,6 +88,7 @@ function cluster(
     case 'INFO':
       return info(topology(), server.isIsolated())
     case 'MYID':
+    case 'MYSHARDID':
       return topology().own?.id ?? null
     case 'HELP':
       return help('cluster', args)

@@ -1,9 +1,7 @@
 // Connection and server commands. Client libraries send some of them when they connect, often just to see whether they succeed.
 import {
   CommandError,
-  EMPTY_BUFFER,
   type ErrorReply,
-  integerOf,
   keywordOf,
   MapReply,
   OK,
@@ -15,19 +13,22 @@ import {
   syntaxError,
   timeReply,
   unsupported,
+  waitAofReply,
+  waitReply,
+  wrongArgumentCount,
 } from '@quorate/redis-commands'
 import { type ClientState, type Commands, type Context, newClient, type OrderSetting } from '../context.ts'
 import { describeClient, killClients, listClients, unblockClient } from './clients.ts'
 import { isolated } from '../cluster/failure-detector.ts'
 import { help } from './help.ts'
-import { info, modeOf, REDIS_VERSION } from './info.ts'
+import { info, modeOf, versionOf } from './info.ts'
 import { orderOfClientCommand, trackingCommand } from './tracking.ts'
 
 /** Names must not contain spaces, because other programs parse them out of the space-separated CLIENT LIST output. */
-function parseClientName(given: Buffer | undefined): string {
+function parseClientName(given: Buffer | undefined, subject = 'Client names'): string {
   const name = (given ?? syntaxError()).toString()
   if (/[^!-~\u0080-\uFFFF]/.test(name))
-    throw new CommandError('ERR Client names cannot contain spaces, newlines or special characters.')
+    throw new CommandError(`ERR ${subject} cannot contain spaces, newlines or special characters.`)
   return name
 }
 
@@ -35,18 +36,20 @@ function hello([version, ...rest]: readonly Buffer[], { client, server }: Contex
   if (version !== undefined) {
     const wanted = version.toString('latin1')
     if (wanted !== '2' && wanted !== '3') throw new CommandError('NOPROTO unsupported protocol version')
+    let { name } = client
     for (let at = 0; at < rest.length; at += 1) {
       const option = keywordOf(rest[at])
       // Skip the credentials, because the dispatcher has already handled them.
       if (option === 'AUTH' && at + 2 < rest.length) at += 2
-      else if (option === 'SETNAME' && at + 1 < rest.length) client.name = parseClientName(rest[(at += 1)])
+      else if (option === 'SETNAME' && at + 1 < rest.length) name = parseClientName(rest[(at += 1)])
       else syntaxError()
     }
+    client.name = name
     client.version = wanted === '3' ? 3 : 2
   }
   return new MapReply([
     ['server', 'redis'],
-    ['version', REDIS_VERSION],
+    ['version', versionOf(server)],
     ['proto', client.version],
     ['id', client.id],
     ['mode', modeOf(server)],
@@ -77,6 +80,15 @@ function reply(given: Buffer | undefined, client: Context['client']): Reply {
   return OK
 }
 
+function setInfo([attribute, value, extra]: readonly Buffer[], client: ClientState): Reply {
+  if (value === undefined || extra !== undefined) return wrongArgumentCount('client|setinfo')
+  const given = attribute?.toString('latin1')
+  if (keywordOf(attribute) === 'LIB-NAME') client.library = parseClientName(value, given)
+  else if (keywordOf(attribute) === 'LIB-VER') client.libraryVersion = parseClientName(value, given)
+  else throw new CommandError(`ERR Unrecognized option '${given}'`)
+  return OK
+}
+
 function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Context): Promise<Reply> | Reply {
   const { client } = context
   switch (keywordOf(subcommand)) {
@@ -90,10 +102,7 @@ function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Contex
     case 'ID':
       return client.id
     case 'SETINFO':
-      if (keywordOf(rest[0]) === 'LIB-NAME') client.library = parseClientName(rest[1])
-      if (keywordOf(rest[0]) === 'LIB-VER')
-        client.libraryMajor = Number(/^\d+/.exec(keywordOf(rest[1]))?.[0] ?? 0)
-      return OK
+      return setInfo(rest, client)
     case 'NO-EVICT':
     case 'NO-TOUCH':
       return OK
@@ -215,12 +224,6 @@ export const connectionCommands: Commands = {
     run: (_, { server }) => (server.isIsolated() ? ['slave', '', 0, 'connect', -1] : ['master', 0, []]),
   },
   time: { arguments: [0, 0], order: 'inTurn', run: (_, { now }) => timeReply(now()) },
-  wait: {
-    arguments: [2, 2],
-    run: ([count = EMPTY_BUFFER, timeout], context) => {
-      integerOf(count)
-      if (integerOf(timeout) < 0) throw new CommandError('ERR timeout is negative')
-      return copiesOf(context)
-    },
-  },
+  wait: { arguments: [2, 2], run: (args, context) => waitReply(args, copiesOf(context)) },
+  waitaof: { arguments: [3, 3], run: (args, context) => waitAofReply(args, 1, copiesOf(context)) },
 }

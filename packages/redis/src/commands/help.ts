@@ -10,7 +10,7 @@ const usages: Readonly<Record<string, readonly [operands: string, purpose: strin
   'client|id': ['', "Returns this connection's id."],
   'client|info': ['', 'Describes this connection.'],
   'client|kill': [
-    '<address> | [ID <id>] [ADDR <address>] [LADDR <address>] [TYPE <type>] [USER <token name>] [SKIPME YES|NO]',
+    '<address> | [ID <id>] [ADDR <address>] [LADDR <address>] [TYPE <type>] [USER <token name>] [MAXAGE <seconds>] [SKIPME YES|NO]',
     'Closes the matching connections that use your token. With the right admin, ID, ADDR and USER reach those of all tokens.',
   ],
   'client|list': [
@@ -22,7 +22,7 @@ const usages: Readonly<Record<string, readonly [operands: string, purpose: strin
   'client|reply': ['ON|OFF|SKIP', 'Turns replies on or off, or leaves out the next reply.'],
   'client|setinfo': [
     'LIB-NAME|LIB-VER <value>',
-    "Names this connection's library. The version is not shown.",
+    "Names this connection's library or its version, for CLIENT LIST.",
   ],
   'client|setname': ['<name>', 'Names this connection.'],
   'client|tracking': [
@@ -34,6 +34,7 @@ const usages: Readonly<Record<string, readonly [operands: string, purpose: strin
   'cluster|info': ['', 'Reports whether all slots are served.'],
   'cluster|keyslot': ['<key>', "Returns the key's slot."],
   'cluster|myid': ['', "Returns this node's id."],
+  'cluster|myshardid': ['', "Returns this node's id, because each node is one shard."],
   'cluster|nodes': ['', 'Lists the nodes with their slots, as text.'],
   'cluster|shards': ['', 'Lists the nodes with their slots, each as one shard.'],
   'cluster|slots': ['', 'Lists the ranges of slots with their nodes.'],

@@ -8,14 +8,16 @@
 import os from 'node:os'
 import process from 'node:process'
 import { CommandError, isPinnedDatabase, shownDatabase, storedDatabase } from '@quorate/redis-commands'
+import { REDIS_7_4_LEVEL } from '@quorate/protocol'
 import { ownSlotFraction } from '../keyspace/own-slots.ts'
 import type { Context } from '../context.ts'
 import { Measurement, sharedMeasurement } from '../keyspace/measurement.ts'
 import { databaseQuotaOf, maxMemoryOf, memoryMeasureOf, usedMemoryOf } from '../keyspace/memory-use.ts'
 import type { ServerInfo } from '../state/server-info.ts'
 
-/** The Redis version that this server reports. Clients use it to decide which commands are available. */
-export const REDIS_VERSION = '7.0.15'
+/** Returns the Redis version that the port reports. Clients choose their commands by it, so it names only what every leader serves. */
+export const versionOf = (server: ServerInfo): string =>
+  server.hasLevel(REDIS_7_4_LEVEL) ? '7.4.12' : '7.0.15'
 
 const ARCH_BITS = ['arm', 'ia32', 'mips', 'mipsel', 'ppc', 's390'].includes(process.arch) ? 32 : 64
 const OS = `${os.type()} ${os.release()} ${os.machine()}`
@@ -44,7 +46,7 @@ function sizeLines(name: string, bytes: number): Lines {
 /** The INFO sections, with the same names and order as in Redis. */
 const sections: Readonly<Record<string, Section>> = {
   Server: ({ server, now, runtime }) => ({
-    redis_version: REDIS_VERSION,
+    redis_version: versionOf(server),
     redis_mode: modeOf(server),
     os: OS,
     arch_bits: ARCH_BITS,

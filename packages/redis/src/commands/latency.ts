@@ -1,4 +1,4 @@
-// LATENCY. Quorate has no latency monitor, so it replies as Redis 7.0 does with its monitor and its latency tracking off. Monitoring tools
+// LATENCY. Quorate has no latency monitor, so it replies as Redis does with its monitor and its latency tracking off. Monitoring tools
 // send the command to every server, and log an error if it is unknown.
 import {
   CommandError,

@@ -1,4 +1,4 @@
-// SLOWLOG, with the replies and errors of Redis 7.0.
+// SLOWLOG, with the replies and errors of Redis.
 import {
   CommandError,
   keywordOf,

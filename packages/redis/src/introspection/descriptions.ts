@@ -1,4 +1,4 @@
-// Describes the port's commands as COMMAND INFO of Redis 7.0 does. Their definitions give the arity, the keys and most flags.
+// Describes the port's commands as COMMAND INFO of Redis does. Their definitions give the arity, the keys and most flags.
 import { commandsByCategory, type Reply, SetReply } from '@quorate/redis-commands'
 import type { PortCommand, Commands } from '../context.ts'
 import { subcommands } from '../protocol/subcommands.ts'

@@ -1,4 +1,4 @@
-// What Redis 7.0 reports about commands beyond the facts in their definitions. Only COMMAND reads the traits, and
+// What Redis reports about commands beyond the facts in their definitions. Only COMMAND reads the traits, and
 // test/introspection/command.test.ts compares them with a real server. Each row has traits, and the commands that have them.
 
 /** Turns rows into the traits of each command, in the order of the rows. */
@@ -21,7 +21,7 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     denyoom: `copy set setnx setex psetex getset mset msetnx append setrange incr decr incrby decrby incrbyfloat
     pfadd pfmerge setbit bitop bitfield hset hmset hsetnx hincrby hincrbyfloat sadd sinterstore sunionstore sdiffstore
     zadd zincrby zrangestore zunionstore zinterstore zdiffstore lpush rpush lpushx rpushx rpoplpush
-    brpoplpush lmove blmove lset linsert xadd xsetid xgroup|create xgroup|createconsumer sort`,
+    brpoplpush lmove blmove lset linsert xadd xsetid xgroup|create xgroup|createconsumer sort subscribe psubscribe ssubscribe`,
     fast: `ping echo hello auth select reset quit role time publish spublish multi discard watch unwatch
     readonly readwrite dbsize unlink exists touch type expire pexpire expireat pexpireat ttl pttl
     expiretime pexpiretime persist renamenx get setnx getset getdel delex delifeq getex mget append
@@ -33,8 +33,8 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     admin: `sentinel client|no-evict client|kill client|unblock client|list config|get config|set
     config|resetstat slowlog|get slowlog|len slowlog|reset`,
     pubsub: `pubsub|channels pubsub|shardchannels pubsub|numsub pubsub|shardnumsub pubsub|numpat`,
-    noscript: `role wait subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe multi exec discard
-    watch unwatch blpop brpop brpoplpush blmove bzpopmin bzpopmax client|setname client|getname
+    noscript: `role subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe multi exec discard
+    watch unwatch client|setname client|getname
     client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
     client|reply client|list config|get config|set config|resetstat script|load script|exists script|kill script|flush
     function|flush function|list`,
@@ -42,15 +42,17 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     command|count command|list command|getkeys command|docs command|info client|setname client|getname
     client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
     client|reply client|list config|get config|set config|resetstat pubsub|channels pubsub|shardchannels
-    pubsub|numsub pubsub|shardnumsub pubsub|numpat slowlog|get slowlog|len slowlog|reset`,
+    pubsub|numsub pubsub|shardnumsub pubsub|numpat slowlog|get slowlog|len slowlog|reset cluster|keyslot cluster|slots
+    cluster|shards cluster|nodes cluster|info cluster|myid cluster|myshardid`,
     'noscript loading stale @connection':
       'client|tracking client|trackinginfo client|caching client|getredir',
     'noscript loading stale no_auth allow_busy': 'hello auth reset quit',
-    stale: `script|load cluster|keyslot cluster|slots cluster|shards cluster|nodes cluster|info cluster|myid`,
+    stale: 'script|load',
+    blocking: 'wait waitaof',
     'admin noscript loading stale': `${LATENCY_REPORTS} latency|reset`,
     skip_slowlog: 'exec',
     allow_busy: 'multi discard watch unwatch script|kill',
-    '@connection': `ping echo hello auth select reset quit wait readonly readwrite client|help command|help command command|count command|list
+    '@connection': `ping echo hello auth select reset quit wait waitaof readonly readwrite client|help command|help command command|count command|list
     command|getkeys command|docs command|info client|setname client|getname client|id client|setinfo
     client|no-evict client|no-touch client|info client|kill client|unblock client|reply client|list`,
     '@transaction': 'multi exec discard watch unwatch',
@@ -67,19 +69,19 @@ export const tips: ReadonlyMap<string, readonly string[]> = byCommand(
   {
     nondeterministic_output: `info time scan randomkey ttl pttl hrandfield spop srandmember zrandmember hscan sscan zscan xadd
     xtrim xpending xclaim xautoclaim xinfo|consumers client|info client|list cluster|slots cluster|shards cluster|nodes cluster|info
-    object|encoding object|refcount object|idletime slowlog|get slowlog|len ${LATENCY_REPORTS}`,
+    cluster|myshardid object|encoding object|refcount object|idletime slowlog|get slowlog|len ${LATENCY_REPORTS}`,
     'request_policy:all_nodes': `config|set script|load script|flush slowlog|get slowlog|len slowlog|reset
-    ${LATENCY_REPORTS} latency|reset`,
-    'request_policy:all_shards': `ping info wait keys randomkey dbsize flushdb flushall script|exists script|kill function|flush`,
-    'request_policy:multi_shard': 'del unlink exists touch mget mset msetnx',
+    ${LATENCY_REPORTS} latency|reset client|setinfo client|setname config|resetstat`,
+    'request_policy:all_shards': `ping info wait waitaof keys randomkey dbsize flushdb flushall script|exists script|kill function|flush`,
+    'request_policy:multi_shard': 'del unlink exists touch mget mset',
     'request_policy:special': 'scan',
-    'response_policy:all_succeeded':
-      'ping flushdb flushall mset config|set script|load script|flush function|flush slowlog|reset latency|reset',
+    'response_policy:all_succeeded': `ping flushdb flushall mset config|set script|load script|flush function|flush slowlog|reset
+    client|setinfo client|setname config|resetstat`,
     'response_policy:one_succeeded': 'script|kill',
     'response_policy:agg_logical_and': 'script|exists',
-    'response_policy:agg_min': 'wait msetnx',
-    'response_policy:agg_sum': 'dbsize del unlink exists touch slowlog|len',
-    'response_policy:special': `info ${LATENCY_REPORTS}`,
+    'response_policy:agg_min': 'wait waitaof',
+    'response_policy:agg_sum': 'dbsize del unlink exists touch slowlog|len latency|reset',
+    'response_policy:special': `info randomkey scan ${LATENCY_REPORTS}`,
     nondeterministic_output_order: `keys hkeys hvals hgetall smembers sinter sunion sdiff command command|docs command|list command|info
     function|list`,
   },
@@ -98,8 +100,9 @@ export const keyFlags: ReadonlyMap<string, readonly string[]> = byCommand(
     'RM delete': 'del unlink',
     'RW insert':
       'pfadd append hsetnx sadd lpush rpush lpushx rpushx linsert xgroup|create xgroup|createconsumer',
-    'RW delete': `delex delifeq hdel srem zrem zremrangebyrank zremrangebyscore zremrangebylex lrem ltrim xtrim xdel
+    'RW delete': `delifeq hdel srem zrem zremrangebyrank zremrangebyscore zremrangebylex lrem ltrim xtrim xdel
     xautoclaim xgroup|destroy xgroup|delconsumer`,
+    'RW delete variable_flags': 'delex',
     'RW access update': `getset getex incr decr incrby decrby incrbyfloat setbit hincrby hincrbyfloat zincrby eval evalsha`,
     'RW access update variable_flags': 'set bitfield',
     'RW access delete': `getdel spop zpopmin zpopmax bzpopmin bzpopmax zmpop bzmpop lpop rpop blpop brpop lmpop blmpop`,
@@ -113,8 +116,8 @@ export const keyFlags: ReadonlyMap<string, readonly string[]> = byCommand(
     'RO access, RO access, OW update': 'sort',
     'RW access': 'pfcount',
     'RW access insert, RO access': 'pfmerge',
-    'RW update, RO access': 'sinterstore',
-    'OW update, RO access': 'bitop sunionstore sdiffstore zrangestore zunionstore zinterstore zdiffstore',
+    'OW update, RO access':
+      'bitop sinterstore sunionstore sdiffstore zrangestore zunionstore zinterstore zdiffstore',
     not_key: 'spublish ssubscribe sunsubscribe',
   },
   ', ',

@@ -194,7 +194,7 @@ export class ClientDirectory {
         const user = port.has(entry) ? userOf(entry.token) : null
         if (user === null) continue
         const client = entry.listed
-        if (!matches(client, query)) continue
+        if (!matches(client, query, now)) continue
         lines.push(lineOf(client, user, now))
         if (action === 'kill') client.end(id === query.caller)
         else if (action === 'unblock') client.unblock?.(NULL_ARRAY)
@@ -204,10 +204,15 @@ export class ClientDirectory {
   }
 }
 
-const matches = (client: ListedClient, { action, address, localAddress, type }: ClientQuery): boolean =>
+const matches = (
+  client: ListedClient,
+  { action, address, localAddress, type, ageMin }: ClientQuery,
+  now: number,
+): boolean =>
   (address === undefined || address === client.address) &&
   (localAddress === undefined || localAddress === client.localAddress) &&
   (type === undefined || type === typeOf(client)) &&
+  (ageMin === undefined || now - client.since >= ageMin * 1_000) &&
   (client.unblock !== null || !action.startsWith('unblock'))
 
 export const isSubscriber = ({ count }: Pick<ListedClient, 'count'>): boolean =>
@@ -222,9 +227,9 @@ function lineOf(client: ListedClient, user: string, now: number): string {
   const { inputBytes, outputBytes } = client
   const fields = [
     `id=${id} addr=${address} laddr=${localAddress} name=${name} age=${age} db=${shownDatabase(database, client.settings)} idle=${idle}`,
-    `flags=${flags || 'N'} sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')} multi=${queued}`,
+    `flags=${flags || 'N'} sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')} multi=${queued} watch=${client.watchedKeys}`,
     ...(inputBytes + outputBytes > 0 ? [bufferFields(inputBytes, outputBytes)] : []),
-    `cmd=${command} user=${user} redir=${client.tracking?.redirect ?? -1} resp=${version} lib-name=${library}`,
+    `cmd=${command} user=${user} redir=${client.tracking?.redirect ?? -1} resp=${version} lib-name=${library} lib-ver=${client.libraryVersion}`,
   ]
   return `${fields.join(' ')}\n`
 }

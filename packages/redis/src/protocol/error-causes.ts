@@ -1,7 +1,7 @@
 // The causes of errors on which the port acts.
 import { crossSlot, ErrorReply } from '@quorate/redis-commands'
 
-export type ErrorCause = 'notAllowed' | 'crossSlot' | 'wrongType' | 'noGroup'
+export type ErrorCause = 'notAllowed' | 'crossSlot'
 
 /** An error that Quorate has worded, and no script. */
 export class ErrorWithCause extends ErrorReply {
@@ -20,8 +20,6 @@ export class ScriptError extends ErrorReply {}
 const causesByCode: ReadonlyMap<string | undefined, ErrorCause> = new Map([
   ['NOPERM', 'notAllowed'],
   ['CROSSSLOT', 'crossSlot'],
-  ['WRONGTYPE', 'wrongType'],
-  ['NOGROUP', 'noGroup'],
 ])
 
 /** Decodes the error of a program. The caller must know that no script has made it. */

@@ -35,7 +35,8 @@ export function listedClientOf(
   { activeAt, command, inputBytes }: Pick<ListedClient, 'activeAt' | 'command' | 'inputBytes'>,
 ): ListedClient {
   // Spreading the client's state would take several times as long.
-  const { id, address, since, version, name, library, database, settings, unblock, end } = client
+  const { id, address, since, version, name, library, libraryVersion, database, settings, unblock, end } =
+    client
   return {
     id,
     address,
@@ -43,6 +44,7 @@ export function listedClientOf(
     version,
     name,
     library,
+    libraryVersion,
     database,
     settings,
     unblock,
@@ -54,6 +56,7 @@ export function listedClientOf(
     command,
     tracking: tracking.listed,
     queued: client.queue?.commands.length ?? -1,
+    watchedKeys: client.watched.size,
     inputBytes,
     // Most unread messages are in the socket's buffer too.
     outputBytes: Math.max(socket.writableLength, subscriber.pushes.bytes),

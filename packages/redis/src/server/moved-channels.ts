@@ -27,7 +27,7 @@ const PAUSE_SHARE = 0.1
 const PAUSE_MS_MAX = 60_000
 
 interface SubscribedConnection {
-  readonly client: { readonly address: string; readonly name: string; readonly libraryMajor: number }
+  readonly client: { readonly address: string; readonly name: string; readonly libraryVersion: string }
   readonly subscriber: Subscriber
 }
 
@@ -200,8 +200,8 @@ export class MovedChannels {
 }
 
 /** Only the cluster client of ioredis gives a connection this name. Version 5 treats an unrequested `sunsubscribe` as a fatal error. */
-function subscribesAgain({ name, libraryMajor }: SubscribedConnection['client']): boolean {
-  return name.startsWith('ioredis-cluster(ssubscriber)') && libraryMajor >= 6
+function subscribesAgain({ name, libraryVersion }: SubscribedConnection['client']): boolean {
+  return name.startsWith('ioredis-cluster(ssubscriber)') && Number.parseInt(libraryVersion, 10) >= 6
 }
 
 /** Returns the host and the name, which all connections of a client share. A node that listens on `::` sees an IPv4 address with a prefix. */

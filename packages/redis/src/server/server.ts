@@ -174,6 +174,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
 
 const alone: ClusterContact = {
   reachesLeader: () => true,
+  hasLevel: () => true,
   members: () => [],
   shardMap: () => null,
   clockAheadMs: () => 0,
@@ -182,8 +183,9 @@ const alone: ClusterContact = {
 const limitsOf = ({
   connectionsMax = () => Infinity,
   contact = alone,
-}: RedisServerOptions): Pick<ServerInfo, 'connectionsMax' | 'shardMap'> => ({
+}: RedisServerOptions): Pick<ServerInfo, 'connectionsMax' | 'hasLevel' | 'shardMap'> => ({
   connectionsMax,
+  hasLevel: (level) => contact.hasLevel(level),
   shardMap: () => contact.shardMap(),
 })
 

@@ -38,8 +38,9 @@ export interface KnownClient {
   readonly since: number
   readonly version: RespVersion
   readonly name: string
-  /** The name of the client library, if the library reports it. */
+  /** The name and the version of the client library, if the library reports them. */
   readonly library: string
+  readonly libraryVersion: string
   readonly database: number
   readonly settings: CommandSettings
   /** Ends the wait of a blocking command with this reply. Null unless the client is blocked. */
@@ -69,6 +70,8 @@ export interface ListedClient extends KnownClient {
   readonly command: string
   /** The number of commands that it has queued since MULTI, or -1 outside a transaction. */
   readonly queued: number
+  /** The number of keys under WATCH. */
+  readonly watchedKeys: number
   /** The bytes of its commands that the port has received but not parsed. */
   readonly inputBytes: number
   /** The bytes of its replies and messages that the kernel has not taken. */
@@ -83,6 +86,8 @@ export interface ClientQuery {
   readonly address?: string | undefined
   readonly localAddress?: string | undefined
   readonly type?: string | undefined
+  /** In seconds. A node below `REDIS_7_4_LEVEL` would ignore this filter, and close younger clients too. */
+  readonly ageMin?: number | undefined
   /** The name of a token. Peers ignore it, and get that token's hash beside the query. */
   readonly user?: string | undefined
   /** The id of a client to leave out. */
@@ -113,6 +118,8 @@ export interface ServerInfo {
   readonly runId: string
   /** Returns true while the node has reached the leader of no shard for five seconds. */
   readonly isIsolated: () => boolean
+  /** Returns true if the cluster has this feature level. */
+  readonly hasLevel: (level: number) => boolean
   readonly numbers: () => KeyspaceStats
   /** Executes the query on the clients that the caller's token reaches. Resolves with the line of CLIENT LIST for each affected client. */
   readonly clients: (query: ClientQuery) => Promise<readonly string[]>

@@ -37,7 +37,7 @@ export interface UseSetting {
   readonly tracksReads: boolean
 }
 
-/** Yields the uses in their order. As in Redis 7.0, a script counts as reading the keys that it declares. */
+/** Yields the uses in their order. A script counts as reading the keys that it declares. */
 export function* keyUsesOf(requests: readonly TrackedRequest[], setting: UseSetting): Iterable<KeyUse> {
   let { database } = setting
   for (const [at, { name, args, keys, definition }] of requests.entries()) {

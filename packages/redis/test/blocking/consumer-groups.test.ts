@@ -7,10 +7,10 @@ import { testRuntime } from '../support/test-runtime.ts'
 
 const { cluster, open } = await startNodes(['n1'])
 
-/** Opens a connection to a new stream `q` with the group `g`, and counts the writing programs that it sends from then on. */
+/** Opens a connection to a new stream `q` with the group `g` and its consumer `me`, and counts the writing programs that it sends from then on. */
 async function openConsumer() {
   const consumer = await open({ port: 'plain' })
-  await consumer.ask('DEL q', 'XGROUP CREATE q g $ MKSTREAM')
+  await consumer.ask('DEL q', 'XGROUP CREATE q g $ MKSTREAM', 'XGROUP CREATECONSUMER q g me')
   const raw = consumer.cache as unknown as RawClient
   const run = raw.runProgram.bind(raw)
   const sent = { writes: 0 }
@@ -38,6 +38,21 @@ it('a polling consumer sends no writing program until there is an entry, also in
   await ask('XADD q 1 a first', 'XADD q 2 a second')
   expect(await ask('XREADGROUP GROUP g me COUNT 1 STREAMS q >')).toContain('first')
   expect(await ask('MULTI', read, 'EXEC')).toContain('second')
+})
+
+it('only the first empty poll of a new consumer is a write, which creates it', async () => {
+  const { ask, sent } = await openConsumer()
+  for (let poll = 0; poll < 3; poll += 1) await ask('XREADGROUP GROUP g newcomer STREAMS q >')
+  expect(sent.writes).toBe(1)
+  expect(await ask('XINFO CONSUMERS q g')).toContain('newcomer')
+})
+
+it('XREAD with + on an empty stream waits, and skips none of the entries that then arrive', async () => {
+  const [reader, producer] = [await openConsumer(), await open({ port: 'plain' })]
+  reader.send(['XREAD BLOCK 0 STREAMS q +'])
+  await cluster.until('the reader is blocked', () => reader.client.unblock !== null)
+  await producer.ask('MULTI', 'XADD q 1 a first', 'XADD q 2 a second', 'EXEC')
+  expect(await reader.answers()).toEqual(expect.arrayContaining(['first', 'second']))
 })
 
 it('a consumer that disconnects during its read-only attempt takes no entry', async () => {
@@ -74,8 +89,7 @@ it('new entries wake only as many consumers as their counts need', async () => {
     await open({ port: 'plain', clientPool }),
     await open({ port: 'plain', clientPool }),
   ]
-  for (const [at, consumer] of consumers.entries())
-    consumer.send([`XREADGROUP GROUP g c${at} COUNT 2 BLOCK 0 STREAMS q >`])
+  for (const consumer of consumers) consumer.send(['XREADGROUP GROUP g me COUNT 2 BLOCK 0 STREAMS q >'])
   const blocked = (): number => consumers.filter(({ client }) => client.unblock !== null).length
   await cluster.until('the consumers are blocked', () => blocked() === 4)
   const producer = await open({ port: 'plain' })
@@ -84,10 +98,12 @@ it('new entries wake only as many consumers as their counts need', async () => {
   expect(sent.writes).toBe(2)
 })
 
+const NO_GROUP = "-NOGROUP No such key 'q' or consumer group 'g' in XREADGROUP with GROUP option"
+
 it.each([
-  ['DEL q', '-UNBLOCKED the stream key no longer exists'],
-  ['SET q text', '-UNBLOCKED the stream key no longer exists'],
-  ['XGROUP DESTROY q g', '-NOGROUP the consumer group this client was blocked on no longer exists'],
+  ['DEL q', NO_GROUP],
+  ['SET q text', '-WRONGTYPE the key no longer holds a stream'],
+  ['XGROUP DESTROY q g', NO_GROUP],
 ])('after %s, a blocked consumer gets %s', async (command, error) => {
   const { consumer, producer } = await openBlocked()
   await producer.ask(command)

@@ -37,6 +37,7 @@ function contextOf(server: Partial<Context['server']> = {}): Context {
     port: 7450,
     runId: 'a'.repeat(40),
     isIsolated: () => false,
+    hasLevel: () => true,
     numbers: () => ({ ...emptyStats, keys: 100 }),
     activity: () => ({ ...counters.activity, connected: 3 }),
     commandStats: counters.commands,
@@ -155,6 +156,20 @@ it('in cluster mode, the subscriber counts of all nodes add up to the total', as
   expect(await counts(true, 'NUMSUB')).toEqual([':1', ':1'])
   // This node has the slot of `bar`, and the other node has the slot of `foo`.
   expect(await counts(true, 'SHARDNUMSUB')).toEqual([':3', ':0'])
+})
+
+it.each([
+  [16, '7.0.15'],
+  [17, '7.4.12'],
+])('a cluster of level %i is Redis %s in INFO and HELLO', async (level, version) => {
+  const context = contextOf({ hasLevel: (needed) => needed <= level })
+  expect(await sendRequest(context, 'INFO', 'server')).toContain(`redis_version:${version}`)
+  expect(await sendRequest(context, 'HELLO')).toContain(version)
+})
+
+it('CLIENT KILL MAXAGE is refused while an older node could ignore the age', async () => {
+  const context = contextOf({ hasLevel: (needed) => needed <= 16, clients: () => expect.unreachable() })
+  expect(await sendRequest(context, 'CLIENT', 'KILL', 'MAXAGE', '60')).toMatch(/^-ERR .*finalize-upgrade/)
 })
 
 it('StackExchange.Redis is told of a cluster only on the cluster-mode port', async () => {

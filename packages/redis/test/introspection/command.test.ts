@@ -1,4 +1,4 @@
-// COMMAND, compared with what redis-server 7.0.15 reports. To record suite/command-info.txt anew, start that server, and run this file with
+// COMMAND, compared with what redis-server 8.8 reports. To record suite/command-info.txt anew, start that server, and run this file with
 // RECORD_REDIS_PORT set to its port. That needs redis-cli.
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -10,8 +10,8 @@ import { modelClient } from '../support/model-client.ts'
 import { ModelStore } from '../support/model-store.ts'
 
 const RECORDED = new URL('../../suite/command-info.txt', import.meta.url)
-/** Redis 7.0 lacks these, or has them only as a sentinel. */
-const NEWER = ['client|no-touch', 'client|setinfo', 'delex', 'delifeq', 'sentinel']
+/** Redis lacks the first, and has the second only as a sentinel. */
+const FOREIGN = ['delifeq', 'sentinel']
 
 interface Search {
   readonly type: string
@@ -60,13 +60,13 @@ if (port !== undefined) {
   const lines = (JSON.parse(json) as Info[]).flatMap(linesOf).filter((line) => names.includes(nameIn(line)))
   writeFileSync(
     RECORDED,
-    `# What redis-server 7.0.15 reports about the port's commands; see test/introspection/command.test.ts.\n${lines.toSorted().join('\n')}\n`,
+    `# What redis-server 8.8 reports about the port's commands; see test/introspection/command.test.ts.\n${lines.toSorted().join('\n')}\n`,
   )
 }
 const recorded = readFileSync(RECORDED, 'utf8').trim().split('\n').slice(1)
 
 it('COMMAND describes every command and subcommand as Redis does', () => {
-  expect(ours.filter((line) => !NEWER.includes(nameIn(line)))).toEqual(recorded)
+  expect(ours.filter((line) => !FOREIGN.includes(nameIn(line)))).toEqual(recorded)
 })
 
 const list = async (...args: string[]) => ((await send('command', 'list', ...args)) as string[]).toSorted()

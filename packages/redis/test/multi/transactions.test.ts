@@ -14,7 +14,11 @@ function open() {
 it('WAIT gives the same reply inside MULTI as outside', async () => {
   const { store, multi } = open()
   Object.assign(store, { shardMap: () => ({ groups: [{ replicas: [1, 2, 3] }] }) })
-  expect(await multi(['set', 'a', '1'], ['wait', '1', '0'])).toEqual(['OK', 1])
+  expect(await multi(['set', 'a', '1'], ['wait', '1', '0'], ['waitaof', '1', '1', '0'])).toEqual([
+    'OK',
+    1,
+    [1, 1],
+  ])
 })
 
 it("a MULTI whose watched key has changed leaves the connection's name and database unchanged", async () => {

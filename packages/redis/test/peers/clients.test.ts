@@ -16,7 +16,7 @@ const cluster = {
 } as DirectoryCluster
 
 /** Opens a node's port. Resolves with a function that connects to it with a token and a name. */
-async function startPort(mesh: PortMesh, number: number, isCluster = false) {
+async function startPort(mesh: PortMesh, number: number, isCluster = false, now = Date.now) {
   // As in a real node, the port accepts its first connection before the node knows its number.
   let isStarted = false
   const link = { ...mesh.link(number), nodeNumber: () => (isStarted ? number : 0) }
@@ -24,7 +24,7 @@ async function startPort(mesh: PortMesh, number: number, isCluster = false) {
     host: '127.0.0.1',
     port: 0,
     isCluster,
-    shared: createSharedState(undefined, { link, cluster }),
+    shared: createSharedState(undefined, { link, cluster, now }),
     connect: async () => {
       isStarted = true
       return { close: async () => undefined } as Cache
@@ -210,15 +210,38 @@ it('CONFIG RESETSTAT resets the connections, bytes and errors, unless the token 
   )
 })
 
+it('CLIENT KILL MAXAGE closes only the clients of at least that age, at every node', async () => {
+  const clock = { ms: 1_000_000 }
+  const mesh = new PortMesh()
+  const now = (): number => clock.ms
+  const [one, other] = [await startPort(mesh, 1, false, now), await startPort(mesh, 2, false, now)]
+  const old = await other('app', 'old')
+  clock.ms += 1
+  const [caller] = [await one('app', 'caller'), await other('app', 'young')]
+  clock.ms += 59_999
+  const closed = once(old.socket, 'close')
+  expect(await caller.ask('CLIENT KILL MAXAGE 60')).toBe(':1\r\n')
+  await closed
+  expect(await caller.names()).toEqual(['caller', 'young'])
+})
+
+it("CLIENT INFO shows the library's name and version", async () => {
+  const { web } = await startClients()
+  await web.ask('CLIENT SETINFO LIB-NAME redis-py')
+  await web.ask('CLIENT SETINFO LIB-VER 7.1.0')
+  expect(await web.ask('CLIENT INFO')).toMatch(/ watch=0 .* lib-name=redis-py lib-ver=7\.1\.0\n/)
+})
+
 const BAD_ID = 'ERR client-id should be greater than 0'
 
-// The errors are those of Redis 7.0.
+// The errors are those of Redis 7.4.
 it.each([
   ['KILL', "ERR wrong number of arguments for 'client|kill' command"],
   ['KILL SKIPME maybe', 'ERR syntax error'],
   ['KILL SKIPME maybe SKIPME yes', 'ERR syntax error'],
   ['KILL TYPE normal ID', 'ERR syntax error'],
-  ['KILL TYPE normal MAXAGE 100', 'ERR syntax error'],
+  ['KILL TYPE normal MAXAGE 0', 'ERR maxage should be greater than 0'],
+  ['KILL MAXAGE old', 'ERR maxage is not an integer or out of range'],
   ['KILL TYPE bogus TYPE normal', "ERR Unknown client type 'bogus'"],
   ['KILL ID 0', BAD_ID],
   ['KILL ID 0#', BAD_ID],

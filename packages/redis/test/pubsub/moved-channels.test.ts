@@ -8,7 +8,7 @@ import type { Subscriber } from '../../src/pubsub/subscriber.ts'
 import { MovedChannels } from '../../src/server/moved-channels.ts'
 import { PortMesh } from '../support/port-mesh.ts'
 
-const IOREDIS = { address: '10.0.0.1:4000', name: 'ioredis-cluster(ssubscriber)', libraryMajor: 6 }
+const IOREDIS = { address: '10.0.0.1:4000', name: 'ioredis-cluster(ssubscriber)', libraryVersion: '6.0.0' }
 
 function openNode(mesh: PortMesh, number: number) {
   const history = new SlotHistory()
@@ -57,7 +57,7 @@ function afterJoin() {
 it.each([
   { now: 2_500, ended: ['sunsubscribe,c,2'] },
   { now: 2_499, ended: [] },
-  { now: 2_500, libraryMajor: 5, ended: [] },
+  { now: 2_500, libraryVersion: '5.8.2', ended: [] },
   { now: 2_500, resubscribedAt: -60_000, ended: [] },
   { now: 2_500, name: '', ended: [] },
 ])(

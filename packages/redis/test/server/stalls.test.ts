@@ -21,6 +21,7 @@ const LEFT = '-ERR ABORTED: the client closed its connection while this node sta
 
 const contactOf = (...names: string[]): ClusterContact => ({
   reachesLeader: () => true,
+  hasLevel: () => true,
   shardMap: () => null,
   members: () => names.map((name) => ({ name, isActive: true }) as ClusterMember),
   clockAheadMs: () => 0,

@@ -82,6 +82,7 @@ export async function connectFake(
       serverInfoFor: () => ({
         isCluster: port === 'cluster',
         isIsolated,
+        hasLevel: () => true,
         numbers: () => ({ ...emptyStats, keys: 7, largestDatabaseBytes }),
         activity: () => ({ connected: 1 }),
         commandStats,

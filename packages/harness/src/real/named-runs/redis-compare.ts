@@ -5,16 +5,16 @@
 import { DATABASES } from '@quorate/redis-commands'
 import { ROUND_COMMANDS } from '../redis-comparison/compare-collections.ts'
 import { compareRounds } from '../redis-comparison/compare-rounds.ts'
-import { redisPackage } from '../redis-comparison/redis-server.ts'
+import { requireReferenceRedis } from '../redis-comparison/reference-redis.ts'
 import { checkRun } from '../command-line/check-run.ts'
-import { count, optional, parseSwitch, text } from '../../shared/command-line/flags.ts'
+import { count, installFlag, optional, parseSwitch, text } from '../../shared/command-line/flags.ts'
 import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { printLine } from '../../shared/command-line/output.ts'
 
 export const redisCompare: NamedRun = checkRun({
   name: 'redis-compare',
   about:
-    'compare the replies, hits and misses of a node and of redis-server 7.0 for generated commands on collections and HyperLogLogs',
+    'compare the replies, hits and misses of a node and of Redis 8 for generated commands on collections and HyperLogLogs',
   flags: {
     seed: count('the seed of the first round', 1),
     rounds: count(`rounds, each with ${ROUND_COMMANDS} commands on collections`, 50),
@@ -29,9 +29,10 @@ export const redisCompare: NamedRun = checkRun({
         DATABASES - 1,
       ),
     ),
+    install: installFlag,
   },
-  packages: redisPackage,
-  check: async ({ seed, rounds, prefixToken, database }, directory) => {
+  check: async ({ seed, rounds, prefixToken, database, install }, directory) => {
+    await requireReferenceRedis(install)
     const overrides = {
       hasPrefixToken: parseSwitch('--prefix-token', prefixToken),
       database,

@@ -7,10 +7,10 @@ import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { stripVTControlCharacters } from 'node:util'
-import { redisPackage } from '../redis-comparison/redis-server.ts'
+import { requireReferenceRedis } from '../redis-comparison/reference-redis.ts'
 import { sideBySide } from '../redis-comparison/side-by-side.ts'
 import { checkRun } from '../command-line/check-run.ts'
-import { text as textFlag } from '../../shared/command-line/flags.ts'
+import { installFlag, text as textFlag } from '../../shared/command-line/flags.ts'
 import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { HarnessUsageError } from '../../shared/os/errors.ts'
 import { printLine } from '../../shared/command-line/output.ts'
@@ -79,15 +79,19 @@ const sumOf = (all: readonly Counts[]): Counts => ({
 export const redisSuite: NamedRun = checkRun({
   name: 'redis-suite',
   about: 'run the Redis test suite against a node, and against redis-server as the control',
-  flags: { only: textFlag('run only the files whose names match this regular expression') },
-  packages: { ...redisPackage, tcl: 'tclsh' },
+  flags: {
+    only: textFlag('run only the files whose names match this regular expression'),
+    install: installFlag,
+  },
+  packages: { tcl: 'tclsh' },
   operand: ['[dir]', 'the Redis 7.0.15 source directory, from `apt-get source redis` (default: .)'],
-  check: async ({ only }, directory, [given = '.']) => {
+  check: async ({ only, install }, directory, [given = '.']) => {
     const source = path.resolve(given)
     if (!existsSync(path.join(source, 'runtest')))
       throw new HarnessUsageError(`${source} has no runtest script: pass the Redis 7.0.15 source directory`)
     const files = [...FILES, ...ADAPTED_FILES].filter((file) => new RegExp(only).test(file))
     if (files.length === 0) throw new HarnessUsageError(`no file of the suite matches ${only}`)
+    await requireReferenceRedis(install)
     const adaptedSource = adaptSuite(source, path.join(directory, 'suite'))
     const ours: Counts[] = []
     const controls: Counts[] = []

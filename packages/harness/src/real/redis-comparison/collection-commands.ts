@@ -6,7 +6,7 @@ import type { Random } from '@quorate/runtime'
 const templates = `
 HSET h name,value...; HSET h name,value...; HMSET h name,value...; HSETNX h name value; HDEL h name name?; HGET|HEXISTS|HSTRLEN h name
 HMGET h name...; HLEN|HKEYS|HVALS|HGETALL h; HINCRBY h name long; HINCRBYFLOAT h FLOAT 0.5|-2.25|3|1e2|INF|X
-HRANDFIELD h 0|5000 WITHVALUES?
+HRANDFIELD h 0|5000 WITHVALUES?; HSCAN SMALL 0|0|0|-1 NOVALUES? MATCH,*1*? NOVALUES? COUNT,count?; HSET SMALL digit digit; ZSCAN|SSCAN z|s 0 NOVALUES
 SADD s name...; SADD s name...; SREM s name name?; SMOVE s s name; SCARD|SMEMBERS s; SISMEMBER s name; SMISMEMBER s name...
 SINTER|SUNION|SDIFF s s? s?; SINTERSTORE|SUNIONSTORE|SDIFFSTORE s s s?; SINTERCARD 2 s s LIMIT,count?; SRANDMEMBER|SPOP s 0|0|0|5000
 LPUSH|RPUSH l name...; LPUSH|RPUSH|LPUSHX|RPUSHX l name...; LPOP|RPOP l count?; LLEN l; LINDEX l index; LRANGE l index index; LRANGE l 0 -1
@@ -15,7 +15,7 @@ LMOVE l l side side; LPOS l name RANK,index? COUNT,count? MAXLEN,index?; LMPOP 2
 BRPOPLPUSH l l timeout; BLMOVE l l side side timeout; BLMPOP timeout 1 l side COUNT,count?
 ZADD z score,name...; ZADD z score,name...; ZADD z NX|XX? GT|LT? CH? score,name...; ZADD z NX|XX|GT|LT? INCR score name
 ZINCRBY z score name
-ZREM z name name?; ZCARD z; ZSCORE|ZRANK|ZREVRANK z name; ZMSCORE z name...; ZPOPMIN|ZPOPMAX z count?; ZMPOP 2 z z MIN|MAX COUNT,count?
+ZREM z name name?; ZCARD z; ZSCORE z name; ZRANK|ZREVRANK z name WITHSCORE?; ZMSCORE z name...; ZPOPMIN|ZPOPMAX z count?; ZMPOP 2 z z MIN|MAX COUNT,count?
 BZPOPMIN|BZPOPMAX z z? timeout; BZMPOP timeout 1 z MIN|MAX COUNT,count?; ZRANDMEMBER z 0|5000 WITHSCORES?; ZRANGE z 0 -1 WITHSCORES
 ZRANGE|ZREVRANGE z index index REV? WITHSCORES?; ZRANGE z bound bound BYSCORE REV? limit? WITHSCORES?; ZCOUNT|ZREMRANGEBYSCORE z bound bound
 ZRANGEBYSCORE|ZREVRANGEBYSCORE z bound bound WITHSCORES? limit?; ZREMRANGEBYRANK z index index
@@ -26,18 +26,20 @@ ZADD LEX 0,name...; ZRANGE LEX lex lex BYLEX REV? limit?; ZRANGEBYLEX|ZREVRANGEB
 ZLEXCOUNT|ZREMRANGEBYLEX LEX lex lex
 XADD x next name,value...; XADD x next name value; XADD x next name value; XADD x NOMKSTREAM? trim? next|id name value; XLEN x
 XDEL x id id?
-XTRIM x trim; XRANGE|XREVRANGE x edge edge COUNT,count?; XREAD COUNT,count? STREAMS x x id|$ id; XINFO STREAM x FULL|FULL,COUNT,count?
+XTRIM x trim; XRANGE|XREVRANGE x edge edge COUNT,count?; XREAD COUNT,count? STREAMS x x id|$|+ id|+; XINFO STREAM x FULL|FULL,COUNT,count?
 XSETID x id ENTRIESADDED,index? MAXDELETEDID,id?; TYPE|EXISTS|GET|STRLEN|PERSIST|MGET key; EXPIRE key 9000; DEL key|TEXT; SET TEXT name
 XGROUP CREATE x group id|0|$ MKSTREAM? read?; XGROUP SETID x group id|id|0|$|-|+ read?; XGROUP CREATECONSUMER|DELCONSUMER x group consumer
 XGROUP CREATE x group 0 MKSTREAM; XGROUP DESTROY x group; XINFO GROUPS x; XINFO CONSUMERS x group; XACK x group id...
-XREADGROUP GROUP group consumer COUNT,count? NOACK? STREAMS x >|>|id; XREADGROUP GROUP group consumer COUNT,count? STREAMS x x >|id >|0
+XREADGROUP GROUP group consumer COUNT,count? NOACK? STREAMS x >|>|>|>|id|id|+; XREADGROUP GROUP group consumer COUNT,count? STREAMS x x >|id >|0
 XREADGROUP GROUP group consumer COUNT count STREAMS x >; XPENDING x group; XPENDING x group IDLE,idle? edge edge count consumer?
 XCLAIM x group consumer idle id... FORCE? JUSTID? IDLE,0|IDLE,9000000|TIME,5? RETRYCOUNT,index? LASTID,id?
 XAUTOCLAIM x group consumer idle edge COUNT,count? JUSTID?
 SORT|SORT_RO l|z|s order? limit? get? get?; SORT|SORT_RO l|z|s BY weight order? limit? get?; SORT|SORT_RO l|z BY NOSORT order? limit? get?
-SORT l|z|s ALPHA|BY,NOSORT|BY,weight order? limit? get? STORE l; SORT l BY weight ALPHA order? get? STORE l; SORT MIXED|TEXT|h|x
-RPUSH IDS digit...; LTRIM IDS -30 -1; SORT|SORT_RO IDS ALPHA|BY,weight? order? limit? get? get? STORE,l?; SET weighted score|score|odd
+SORT l|z|s ALPHA|BY,NOSORT|BY,weight order? limit? GET,#? STORE l; SORT l BY weight ALPHA order? get? STORE SORTED; LRANGE SORTED 0 -1
+SORT MIXED|TEXT|h|x
+RPUSH IDS digit...; LTRIM IDS -30 -1; SORT|SORT_RO IDS ALPHA|BY,weight? order? limit? get? get? STORE,SORTED?; SET weighted score|score|odd
 HSET hashed F|G score|score|odd; DEL weighted|hashed
+BITCOUNT TEXT index,index? BIT|BYTE?; BITPOS TEXT 0|1 index? index? BIT|BYTE?
 RENAME|RENAMENX h,h|s,s|l,l|z,z|x,x; COPY h,h|s,s|l,l|z,z|x,x REPLACE?`
   .trim()
   .split(/\n|; /)
@@ -48,14 +50,16 @@ const choices: Readonly<Record<string, string>> = {
   long: 'index|index|9223372036854775807|-9223372036854775808|9007199254740993',
   count: '0|1|1|2|3|5|12|-1',
   score: 'index|index|index|fraction|fraction|extreme',
-  extreme: '+inf|-inf|1e17|1.5e-7|1e300|.5|0x10|1234567890123456.25|7205759403792793600',
+  extreme:
+    '+inf|-inf|1e17|1.5e-7|1e300|.5|0x10|1234567890123456.25|7205759403792793600|1e21|12345e18|0.000123|0.0001234|123456.1234567',
   side: 'LEFT|RIGHT',
   timeout: '0|1|0.5|-1',
   limit: 'LIMIT,count,count',
   aggregate: 'AGGREGATE,SUM|AGGREGATE,MIN|AGGREGATE,MAX',
   group: 'G|G|G|STREAMS',
   consumer: 'A|B|BLOCK|name',
-  read: 'ENTRIESREAD,index',
+  // Redis 8 lowers a count that exceeds the added entries, which 7.4 does not.
+  read: 'ENTRIESREAD,0|ENTRIESREAD,0|ENTRIESREAD,-1|ENTRIESREAD,-2',
   // An entry is either fresh or idle for hours, so the speed of the two servers does not matter.
   idle: '0|0|-1|5000000',
   order: 'ASC|DESC',
@@ -64,7 +68,7 @@ const choices: Readonly<Record<string, string>> = {
   hashed: 'H0|H1|H4|H12|W3',
   weight: 'W*|W*|H*->F|H*->G|W*->F|H*|H*->',
   get: 'GET,#|GET,weight|GET,weight|GET,W0',
-  odd: '|\t7|7\t|1e999|nan|2\0X|+3|X',
+  odd: '7\t|nan|+3|X',
   trim: 'MAXLEN,index|MAXLEN,=,40|MINID,id',
 }
 
@@ -82,13 +86,16 @@ const misfits = [
   'WITHSCORES',
 ]
 /** Templates whose arguments are never garbled, because the result could be random or unspecified, or would test a string command. */
-const NEVER_GARBLED = /RAND|SPOP|SORT.* [lM]|LEX|FLOAT|XINFO|key|TEXT/
+const NEVER_GARBLED = /RAND|SPOP|SORT.* [lM]|LEX|FLOAT|XINFO|ZSCAN|key|TEXT/
+
+/** Templates that store what SORT reads as numbers. Unlike Redis 7.4, Redis 8 does not take an empty string for 0. */
+const FEEDS_SORT = /PUSH[X ]|^[SZ]ADD|ZINCRBY|LSET|LINSERT|SET (?:weighted|hashed)/
 
 /** MIXED and TEXT may be sets, whose order is unspecified. Such a key is neither sorted by weights, nor takes the place of one that is. */
 const MAY_SORT_SET = /^(?:SORT\S* (?:MIXED|TEXT) BY|(?:RENAME|RENAMENX|COPY) (?:MIXED|TEXT) [lz]\d)/
 
 /** The keys and the patterns of SORT that the templates spell out. */
-const LITERAL_KEY = /^(?:TEXT|MIXED|LEX|IDS|[WH][\d*].*)$/
+const LITERAL_KEY = /^(?:TEXT|MIXED|LEX|IDS|SMALL|SORTED|[WH][\d*].*)$/
 
 export interface GeneratedCommand {
   readonly words: readonly string[]
@@ -133,6 +140,7 @@ export class CommandGenerator {
     // Redis refuses an unknown subcommand before MULTI queues it.
     const first = template.startsWith('XGROUP') ? 2 : 1
     const added = this.#below(3) === 0 ? [] : [this.pick(misfits)]
+    if (added[0] === '' && FEEDS_SORT.test(template)) return this.next()
     const at = first + this.#below(words.length + 1 - first)
     return { words: words.toSpliced(at, this.#below(2), ...added), isGarbled: true }
   }

@@ -3,6 +3,7 @@
 import { SeededRandom } from '../../shared/seeded-random.ts'
 import { CommandGenerator, type GeneratedCommand } from './collection-commands.ts'
 import { type ComparedConnections, pipeline, type Words } from './compared-connections.ts'
+import { areEquivalent } from './equivalent-replies.ts'
 import type { RespClient } from '../../shared/store/resp-client.ts'
 
 export const ROUND_COMMANDS = 1000
@@ -19,8 +20,6 @@ interface Step extends GeneratedCommand {
   readonly way: Way
 }
 
-const UNORDERED = /^(?:HKEYS|HVALS|HGETALL|SMEMBERS|SINTER|SUNION|SDIFF|SPOP|.RAND.*)$/
-
 /** A group or a consumer may be named BLOCK too. */
 const mayBlock = ([name = '', ...args]: readonly string[]): boolean =>
   name.startsWith('B') ||
@@ -34,62 +33,17 @@ function commandsOf({ words, way }: Step): Words[] {
   ]
 }
 
-/** Sends all steps in one pipeline, and resolves with the replies of each. `before` gives commands whose replies are dropped. */
-async function execute(
-  client: RespClient,
-  steps: readonly Step[],
-  before: (step: Step) => Words[] = () => [],
-): Promise<Map<Step, string>> {
-  const replies = await pipeline(
-    client,
-    steps.flatMap((step) => [...before(step), ...commandsOf(step)]),
-  )
-  return new Map(
-    steps.map((step) => {
-      replies.splice(0, before(step).length)
-      return [step, replies.splice(0, commandsOf(step).length).join(' ')]
-    }),
-  )
+/** Sends all steps in one pipeline, and resolves with the replies of each. */
+async function execute(client: RespClient, steps: readonly Step[]): Promise<Map<Step, string>> {
+  const replies = await pipeline(client, steps.flatMap(commandsOf))
+  return new Map(steps.map((step) => [step, replies.splice(0, commandsOf(step).length).join(' ')]))
 }
-
-/** The SORT of Redis 7.0 fails if an earlier command has left ERANGE in `errno`. Parsing a score clears it. */
-const clearErrno = ({ words: [name = ''] }: Step): Words[] =>
-  name.startsWith('SORT') ? [['ZADD', 'absent', 'XX', '1.5', 'member']] : []
 
 function nextStep(generator: CommandGenerator): Step {
   const command = generator.next()
-  // A blocking command would wait if it were sent alone, and Redis 7.0 refuses it in a script.
-  const way = mayBlock(command.words)
-    ? 'multi'
-    : generator.pick<Way>(['alone', 'alone', 'alone', 'multi', 'script', 'script with RESP3'])
-  return { ...command, way }
-}
-
-/** Removes the idle times and the times of deliveries, which come before the count at the end of a pending entry. */
-const withoutTimes = (name: string, reply: string): string =>
-  name === 'XPENDING' || name === 'XINFO'
-    ? reply
-        .replaceAll(/("(?:idle|seen-time)",? ?:? ?):\d+/g, '$1')
-        .replaceAll(/(?<=", ):\d+(?=, :-?\d+\])/g, '')
-    : reply
-
-/** Removes what may differ: the order of unordered members, the shape of Redis's radix tree, and the sign of a score of zero. */
-function normalize([name = '']: readonly string[], way: Way, reply: string): string {
-  // Redis 7.0 lets a huge timeout overflow, and then calls it negative.
-  const text = withoutTimes(name, reply)
-    .replace('timeout is out of range', 'timeout is negative')
-    .replaceAll(/("radix-tree-\w+", ):\d+/g, '$1')
-    .replaceAll(/(?<=[",])-0(?![.\d])/g, '0')
-  // A map loses its order in a Lua table.
-  const isUnordered =
-    UNORDERED.test(name) ||
-    (way === 'script with RESP3' && text.includes('"') && /^X(?:READ|INFO)/.test(name))
-  return isUnordered
-    ? text
-        .split(/, |([[\]{}])/)
-        .toSorted()
-        .join(' ')
-    : text
+  const way = generator.pick<Way>(['alone', 'alone', 'alone', 'multi', 'script', 'script with RESP3'])
+  // A blocking command would wait if it were sent alone.
+  return { ...command, way: way === 'alone' && mayBlock(command.words) ? 'multi' : way }
 }
 
 const abridge = (text: string): string => text.replaceAll(/p{40,}/g, 'p…').slice(0, SHOWN_CHARACTERS)
@@ -137,10 +91,10 @@ export async function compareCollections(
     const actuals = await execute(quorate, steps)
     const isRefused = (step: Step): boolean => step.isGarbled && REFUSED_KEY.test(actuals.get(step) ?? '')
     const executed = steps.filter((step) => !isRefused(step) || actuals.get(step)?.includes(PARTLY_DONE))
-    for (const [step, expected] of await execute(redis, executed, clearErrno)) {
+    for (const [step, expected] of await execute(redis, executed)) {
       const { words, way } = step
       const actual = actuals.get(step) ?? ''
-      if (isRefused(step) || normalize(words, way, expected) === normalize(words, way, actual)) continue
+      if (isRefused(step) || areEquivalent(step, expected, actual)) continue
       const place = `step ${sent + steps.indexOf(step)} in the pipeline of steps ${sent} to ${sent + length - 1}`
       const lines = [
         `${place}, RESP${resp}, ${way}: ${JSON.stringify(words)}`,

@@ -1,4 +1,4 @@
-// Starts an empty redis-server from Debian, as the reference for comparisons.
+// Starts an empty redis-server on loopback.
 import { makeWorkDirectory, removeWorkDirectory } from '../processes/work-directory.ts'
 import { singleRedis } from '../store/redis.ts'
 import { startServers } from '../store/servers.ts'
@@ -11,10 +11,10 @@ export interface RedisServer {
   stop(): Promise<void>
 }
 
-/** Resolves when the server accepts connections. */
-export async function startRedisServer(): Promise<RedisServer> {
+/** Resolves when the server accepts connections. The default program is Debian's. */
+export async function startRedisServer(program?: string): Promise<RedisServer> {
   const directory = makeWorkDirectory('redis')
-  const servers = await startServers(singleRedis(), 1, directory)
+  const servers = await startServers(singleRedis({}, program), 1, directory)
   return {
     port: Number(new URL(`redis://${servers.endpoints[0]}`).port),
     stop: async () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { commandNameOf, keyCommands, keysIn } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { RespClient, splitArgs } from '../../shared/store/resp-client.ts'
+import { asRedis74 } from './equivalent-replies.ts'
 import type { TranscriptFile } from './transcript-files.ts'
 import {
   abridge,
@@ -12,17 +13,12 @@ import {
   type Section,
   type Side,
   type Step,
-  usualAnswer,
   type Way,
 } from './transcript.ts'
 
 /** A section with one of these commands is only sent as it is written, because another MULTI would change its meaning. */
 const CONNECTION_STATE = /^(?:multi|watch|[ps]?subscribe)$/
 
-/** Redis 7.0 refuses these pops in scripts, and reads with BLOCK. The port runs them as in MULTI, so that answer is recorded instead. */
-const NEWER_IN_SCRIPTS = /^(?:blpop|brpop|blmove|brpoplpush|bzpopmin|bzpopmax)$/
-const isNewerInScripts = (argv: readonly Buffer[]): boolean =>
-  NEWER_IN_SCRIPTS.test(commandNameOf(argv)) || /^xread.*,block,/i.test(argv.join(','))
 /** The number of databases that redis-server has by default. */
 const DATABASES = 16
 
@@ -55,13 +51,13 @@ export async function replay(sections: readonly Section[], server: Server, way: 
   const answers: [Step, string][] = []
   const sent = sections.filter((section) => stepsSent(section, way).length > 0)
   // Concurrent commands share the node's commits and turns of the event loop, which saves processor time.
-  const waiting = sent.filter(mayShareServer)
+  const waiting = sent.filter(staysInDatabase)
   const work = async (database: number): Promise<void> => {
     for (let section = waiting.shift(); section !== undefined; section = waiting.shift())
       answers.push(...(await replaySection(section, server, way, database)))
   }
   await Promise.all(Array.from({ length: DATABASES }, (_, database) => work(database)))
-  for (const section of sent.filter((one) => !mayShareServer(one)))
+  for (const section of sent.filter((one) => !staysInDatabase(one)))
     answers.push(...(await replaySection(section, server, way, null)))
   return new Map(answers)
 }
@@ -86,10 +82,6 @@ export function wrongAnswers(
 const staysInDatabase = ({ steps }: Section): boolean =>
   steps.every((step) => step.client === 1 && (keysOf(step) !== null || commandNameOf(step.argv) === 'eval'))
 
-/** The SORT of Redis 7.0 reads `errno` without clearing it, so it fails after a number such as 1e999 on any other connection. */
-const mayShareServer = (section: Section): boolean =>
-  staysInDatabase(section) && !section.steps.some(({ argv }) => commandNameOf(argv).startsWith('sort'))
-
 /** If `database` is null, the section has the whole server to itself, and begins in database 0. */
 async function replaySection(
   section: Section,
@@ -107,8 +99,8 @@ async function replaySection(
     if (section.resp === 3) await first.request(splitArgs('HELLO 3'))
     for (const step of section.steps) {
       const client = step.client === 1 ? first : (second ??= await RespClient.open(server.port))
-      const answer = await send(client, step, sent.has(step) ? way : 'alone', section.resp, server.side)
-      if (sent.has(step)) answers.push([step, abridge(answer)])
+      const answer = await send(client, step, sent.has(step) ? way : 'alone', section.resp)
+      if (sent.has(step)) answers.push([step, abridge(server.side === 'redis' ? asRedis74(answer) : answer)])
     }
     return answers
   } finally {
@@ -117,13 +109,11 @@ async function replaySection(
   }
 }
 
-async function send(client: RespClient, step: Step, way: Way, resp: 2 | 3, side: Side): Promise<string> {
+async function send(client: RespClient, step: Step, way: Way, resp: 2 | 3): Promise<string> {
   const { argv, isApproximate } = step
   if (argv.length === 0) return client.next()
   if (way === 'alone') return client.request(argv, isApproximate)
   if (way === 'in MULTI') return sendInMulti(client, step)
-  if (side === 'redis' && isNewerInScripts(argv))
-    return usualAnswer((await sendInMulti(client, step)).replace(NOT_QUEUED, ''), way)
   const keys = keysOf(step)?.slice(0, 1) ?? []
   const script = `redis.setresp(${resp}) return redis.pcall(unpack(ARGV))`
   return client.request([...splitArgs(`EVAL "${script}" ${keys.length}`), ...keys, ...argv], isApproximate)

@@ -1,7 +1,8 @@
-// Runs one node beside redis-server, for the runs that compare the two.
+// Runs one node beside the reference Redis, for the runs that compare the two.
 import { portOf } from '../store/redis.ts'
 import { startWithRedisPorts } from '../store/redis-port-cluster.ts'
 import { startRedisServer } from './redis-server.ts'
+import { requireReferenceRedis } from './reference-redis.ts'
 
 export interface ComparedPorts {
   /** The node's plain port. */
@@ -17,8 +18,9 @@ export async function sideBySide<Result>(
   directory: string,
   compare: (ports: ComparedPorts) => Promise<Result>,
 ): Promise<Result> {
+  const program = await requireReferenceRedis()
   const cluster = await startWithRedisPorts({ nodes: 1, shards: 1, directory })
-  const redis = await startRedisServer()
+  const redis = await startRedisServer(program)
   try {
     const node = cluster.machine('n1')
     return await compare({

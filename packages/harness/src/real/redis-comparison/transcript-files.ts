@@ -11,8 +11,8 @@ export interface TranscriptFile {
   readonly path: string
   readonly text: string
   readonly sections: readonly Section[]
-  /** True if the file's first line names a server that is newer than Debian's redis-server 7.0. */
-  readonly needsNewerServer: boolean
+  /** True if the file's first line names another server than the reference Redis. */
+  readonly isFromOtherServer: boolean
 }
 
 export function readTranscripts(): TranscriptFile[] {
@@ -23,7 +23,7 @@ export function readTranscripts(): TranscriptFile[] {
       const text = readFileSync(file, 'utf8')
       try {
         const sections = parseTranscript(text)
-        return { name, path: file, text, sections, needsNewerServer: text.startsWith('# Recorded from ') }
+        return { name, path: file, text, sections, isFromOtherServer: text.startsWith('# Recorded from ') }
       } catch (cause) {
         throw new Error(`${name}: ${(cause as Error).message}`, { cause })
       }

@@ -97,7 +97,7 @@ export function abridge(answer: string): string {
 }
 
 /** Derives the answer in another way from the answer alone. A transcript has a line for that way only if Redis deviates from this. */
-export function usualAnswer(alone: string, way: Way): string {
+function usualAnswer(alone: string, way: Way): string {
   const isWrongCount = alone.startsWith('-ERR wrong number of arguments')
   if (way === 'in MULTI' && isWrongCount) return NOT_QUEUED + alone
   if (way !== 'in a script') return alone

@@ -55,11 +55,11 @@ export const callsOf = (
 })
 
 /** Returns a single server without replicas. It persists nothing unless `flags` enables persistence. */
-export const singleRedis = (flags: Flags = {}): Server => ({
+export const singleRedis = (flags: Flags = {}, program: string = 'redis-server'): Server => ({
   ports: ['client'],
   command: (machine) => {
     const { host, port } = portOf(machine, 'client')
-    return { program: 'redis-server', arguments: flagsOf({ bind: host, port, save: '', ...flags }) }
+    return { program, arguments: flagsOf({ bind: host, port, save: '', ...flags }) }
   },
 })
 

@@ -84,10 +84,7 @@ export function optional<Value>(flag: Flag<Value>): Flag<Value | undefined> {
   return { ...flag, fallback: undefined }
 }
 
-export const installFlag: Flag<boolean> = toggle(
-  'install missing Debian packages',
-  process.env['CI'] === 'true',
-)
+export const installFlag: Flag<boolean> = toggle('install missing packages', process.env['CI'] === 'true')
 
 /** The flags common to all trials. The default seed is kept short so that it is easy to retype. */
 export const trialFlags: { readonly seed: Flag<number>; readonly out: Flag<string | undefined> } = {

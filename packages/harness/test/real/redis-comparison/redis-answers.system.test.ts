@@ -1,10 +1,11 @@
 // Checks the recorded answers against a real redis-server. replay.test.ts checks the port against them.
 import { expect, it, onTestFinished } from 'vitest'
-import { redisPackage, startRedisServer } from '../../../src/real/redis-comparison/redis-server.ts'
+import { startRedisServer } from '../../../src/real/redis-comparison/redis-server.ts'
+import { requireReferenceRedis } from '../../../src/real/redis-comparison/reference-redis.ts'
 import { replay, wrongAnswers } from '../../../src/real/redis-comparison/replay.ts'
 import { readTranscripts, type TranscriptFile } from '../../../src/real/redis-comparison/transcript-files.ts'
 import { ways } from '../../../src/real/redis-comparison/transcript.ts'
-import { INSTALL_MS_MAX, skipWithout } from '../../support/skip.ts'
+import { INSTALL_MS_MAX, skipWithoutReferenceRedis } from '../../support/skip.ts'
 
 async function allWrongAnswers(files: readonly TranscriptFile[], port: number): Promise<string> {
   const wrong: string[] = []
@@ -21,10 +22,10 @@ async function allWrongAnswers(files: readonly TranscriptFile[], port: number): 
 it(
   'redis-server gives the recorded answers (`npm run harness -- run redis-answers` records them again)',
   async (context) => {
-    skipWithout(context, redisPackage)
-    const server = await startRedisServer()
+    await skipWithoutReferenceRedis(context)
+    const server = await startRedisServer(await requireReferenceRedis())
     onTestFinished(() => server.stop())
-    const files = readTranscripts().filter(({ needsNewerServer }) => !needsNewerServer)
+    const files = readTranscripts().filter(({ isFromOtherServer }) => !isFromOtherServer)
     expect(await allWrongAnswers(files, server.port)).toBe('')
   },
   INSTALL_MS_MAX,

@@ -1,9 +1,8 @@
 // A few rounds of `redis-compare`. The nightly tier runs fifty, with fresh seeds.
 import { expect, it } from 'vitest'
 import { compareRounds, type Round } from '../../../src/real/redis-comparison/compare-rounds.ts'
-import { redisPackage } from '../../../src/real/redis-comparison/redis-server.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../../src/real/processes/work-directory.ts'
-import { INSTALL_MS_MAX, skipWithout } from '../../support/skip.ts'
+import { INSTALL_MS_MAX, skipWithoutReferenceRedis } from '../../support/skip.ts'
 
 const rounds: readonly Round[] = [
   { seed: 1, hasPrefixToken: false, database: 19 },
@@ -14,7 +13,7 @@ const rounds: readonly Round[] = [
 it(
   'pipelines get the replies of redis-server with a prefix token, in other databases and at both ports',
   async (context) => {
-    skipWithout(context, redisPackage)
+    await skipWithoutReferenceRedis(context)
     const directory = makeWorkDirectory('redis-compare')
     const lines: string[] = []
     expect(await compareRounds(directory, rounds, (line) => lines.push(line))).toEqual([])

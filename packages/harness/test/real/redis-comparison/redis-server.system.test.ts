@@ -8,14 +8,10 @@ import { RateLimiterRedis } from 'rate-limiter-flexible'
 import { RedisStore } from 'rate-limit-redis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { propertySeed } from '../../../../../scripts/property-runs.ts'
-import {
-  redisPackage,
-  type RedisServer,
-  startRedisServer,
-} from '../../../src/real/redis-comparison/redis-server.ts'
-import { skipReasonFor } from '../../../src/shared/os/debian-package.ts'
+import { type RedisServer, startRedisServer } from '../../../src/real/redis-comparison/redis-server.ts'
+import { findReferenceRedis } from '../../../src/real/redis-comparison/reference-redis.ts'
 import { type TestRedisServer, startTestServer } from '../../support/redis-test-server.ts'
-import { INSTALL_MS_MAX, skipWithout } from '../../support/skip.ts'
+import { INSTALL_MS_MAX, skipWithoutReferenceRedis } from '../../support/skip.ts'
 
 interface Lock {
   extend(ttl: number): Promise<Lock>
@@ -35,8 +31,9 @@ let server: TestRedisServer
 let cache: Cache
 let [theirs, ours]: Redis[] = []
 beforeAll(async () => {
-  if (skipReasonFor(redisPackage) === null) {
-    original = await startRedisServer()
+  const program = await findReferenceRedis()
+  if (program !== null) {
+    original = await startRedisServer(program)
     theirs = new Redis(original.port)
   }
   server = await startTestServer()
@@ -153,7 +150,7 @@ const isSameTtl = (one: unknown, other: unknown, tookMs: number): boolean =>
 
 describe('Redis clients', () => {
   it(`the Redis port answers random commands as redis-server does (seed ${SEED})`, async (context) => {
-    skipWithout(context, redisPackage)
+    await skipWithoutReferenceRedis(context)
     const answers = async (
       redis: Redis | undefined,
       commands: readonly (readonly string[])[],

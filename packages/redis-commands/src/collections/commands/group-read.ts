@@ -2,13 +2,13 @@
 //
 // Outside a script, `XREADGROUP` stops at a full reply, as `XREAD` does. With `COUNT`, both go on as a large program first.
 import type { KeyCommands } from '../../command.ts'
+import { CommandError, wrongType } from '../../errors.ts'
 import { NestedMapReply, NULL_ARRAY, type Reply } from '../../reply.ts'
-import { Collection } from '../collection.ts'
 import { type Handler, reading } from '../command.ts'
-import { Group } from '../groups/group.ts'
+import type { Group } from '../groups/group.ts'
 import { progressAfter } from '../groups/lag.ts'
 import type { CollectionHost } from '../host.ts'
-import { ID_MAX, formatId, Stream, type StreamId } from '../stream.ts'
+import { ID_MAX, formatId, type StreamId } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 import { openGroup } from './group-arguments.ts'
@@ -28,17 +28,20 @@ interface Reader extends GroupRead {
 }
 
 function parsePosition(text: string): StreamId {
-  if (text === '$')
+  if (text === '$' || text === '+')
     refuse(
-      'ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, ' +
-        'or use the > ID to get new messages. The $ ID would just return an empty result set.',
+      `ERR The ${text} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, ` +
+        `or use the > ID to get new messages. The ${text} ID would just return an empty result set.`,
     )
   return text === '>' ? NEW_ENTRIES : parseId(text)
 }
 
+const openForRead = (host: CollectionHost, key: Buffer, name: Buffer): Group =>
+  openGroup(host, key, name, ' in XREADGROUP with GROUP option')
+
 const firstUndelivered = ({ stream, progress }: Group): number => stream.rankOf(progress.lastDeliveredId + 1n)
 
-/** Returns null if the stream has no new entries. The consumer is then neither created nor touched, so that polling writes nothing. */
+/** Returns null if the stream has no new entries. */
 function deliverNew(group: Group, key: Buffer, reader: Reader): Reply[] | null {
   const { stream } = group
   const from = firstUndelivered(group)
@@ -80,13 +83,13 @@ function deliverPending(group: Group, key: Buffer, after: StreamId, reader: Read
       if (entries.push(entry ?? [formatId(pending.id), NULL_ARRAY]) === count) break
     }
   }
-  if (owner === null || entries.length > 0) group.touchConsumer(consumer, now)
+  if (entries.length > 0) group.touchConsumer(consumer, now)
   return entries
 }
 
 export const readGroup: Handler = (args, host) => {
   const read = parseGroupRead(args)
-  const open = (key: Buffer): Group => openGroup(host, key, read.group, ' in XREADGROUP with GROUP option')
+  const open = (key: Buffer): Group => openForRead(host, key, read.group)
   const positions = readAll([...read.keys.entries()], ([at, key]) => {
     open(key)
     return { key, after: parsePosition(textOf(read.ids[at])) }
@@ -102,6 +105,7 @@ export const readGroup: Handler = (args, host) => {
     const group = open(key)
     const entries =
       after === NEW_ENTRIES ? deliverNew(group, key, reader) : deliverPending(group, key, after, reader)
+    group.addConsumer(reader.consumer, reader.now)
     group.save()
     return [key, entries]
   }).filter(([, entries]) => entries !== null)
@@ -109,12 +113,14 @@ export const readGroup: Handler = (args, host) => {
 }
 
 function countUndelivered(host: CollectionHost, key: Buffer, name: Buffer): number {
-  const collection = host.holdsCollection(host.keyOf(key)) ? Collection.at(host, host.keyOf(key)) : null
-  if (collection?.type !== 'stream') return refuse('UNBLOCKED the stream key no longer exists')
-  const group =
-    Group.open(new Stream(collection), name) ??
-    refuse('NOGROUP the consumer group this client was blocked on no longer exists')
-  return collection.tree.length - firstUndelivered(group)
+  try {
+    const group = openForRead(host, key, name)
+    return group.stream.tree.length - firstUndelivered(group)
+  } catch (error) {
+    if (!(error instanceof CommandError) || error.failure !== wrongType) throw error
+    // A blocked client waits through the usual text of this error (`isEmptyReply`), but the wait of a consumer must end.
+    return refuse('WRONGTYPE the key no longer holds a stream')
+  }
 }
 
 /** The Redis port polls with `XUNDELIVERED key group` for its blocked consumers. Neither clients nor scripts can call it. */

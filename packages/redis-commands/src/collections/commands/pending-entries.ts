@@ -127,6 +127,7 @@ const claim: Handler = ([key = NO_BYTES, name = NO_BYTES, consumer = NO_BYTES, i
     }
   }
   const reply = replyOf(stream, claimed, options.returnsIds)
+  group.addConsumer(consumer, host.now)
   group.save()
   return reply
 }
@@ -184,6 +185,7 @@ const autoClaim: Handler = ([key = NO_BYTES, name = NO_BYTES, consumer = NO_BYTE
   }
   const ids = taken.map(({ id }) => id)
   const claimed = replyOf(group.stream, ids, returnsIds)
+  group.addConsumer(consumer, host.now)
   group.save()
   return [formatId(cursor), claimed, deleted.map(formatId)]
 }

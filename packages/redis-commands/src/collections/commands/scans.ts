@@ -1,6 +1,6 @@
 // HSCAN, SSCAN and ZSCAN.
 import { Glob } from '@quorate/protocol'
-import { syntaxError } from '../../arguments.ts'
+import { keywordOf, syntaxError } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
 import type { Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
@@ -60,28 +60,41 @@ function matching(collection: Collection, members: Member[], pattern: Buffer): M
   })
 }
 
+interface ScanOptions {
+  count: number
+  pattern: Buffer | null
+  hasValues: boolean
+}
+
+function parseOptions(options: readonly Buffer[], isHash: boolean): ScanOptions {
+  const parsed: ScanOptions = { count: COUNT_DEFAULT, pattern: null, hasValues: true }
+  for (let at = 0; at < options.length; at += 1) {
+    if (keywordOf(options[at]) === 'NOVALUES') {
+      if (!isHash) refuse('ERR NOVALUES option can only be used in HSCAN')
+      parsed.hasValues = false
+      continue
+    }
+    const option = choiceOf(options[at], ['MATCH', 'COUNT'])
+    const value = options[(at += 1)] ?? syntaxError()
+    if (option === 'MATCH') parsed.pattern = value
+    else parsed.count = longOf(value)
+    if (parsed.count < 1) syntaxError()
+  }
+  return parsed
+}
+
 const scan =
   (type: 'hash' | 'set' | 'zset'): Handler =>
   ([key = NO_BYTES, given = NO_BYTES, ...options], host) => {
-    const text = given.toString('latin1')
-    if (!/^(?:[+-]?\d{1,20})?$/.test(text) || BigInt(text.replace('-', '')) > CURSOR_MAX)
-      refuse('ERR invalid cursor')
+    const cursor = given.toString('latin1')
+    if (!/^\+?\d{1,20}$/.test(cursor) || BigInt(cursor) > CURSOR_MAX) refuse('ERR invalid cursor')
     const collection = Collection.open(host, key, type)
     if (!collection.exists) return ['0', []]
-    let count = COUNT_DEFAULT
-    let pattern: Buffer | null = null
-    for (let at = 0; at < options.length; at += 2) {
-      const value = options[at + 1] ?? syntaxError()
-      if (choiceOf(options[at], ['MATCH', 'COUNT']) === 'MATCH') pattern = value
-      else count = longOf(value)
-      if (count < 1) syntaxError()
-    }
-    count = Math.min(count, COUNT_MAX, Math.ceil(REPLY_BYTES_TARGET / collection.memberBytes))
-    const { members, next } = scanStep(collection, Math.abs(Number(text)), count)
-    return [
-      String(next),
-      (pattern === null ? members : matching(collection, members, pattern)).flat() as Reply[],
-    ]
+    const { count, pattern, hasValues } = parseOptions(options, type === 'hash')
+    const fitting = Math.min(count, COUNT_MAX, Math.ceil(REPLY_BYTES_TARGET / collection.memberBytes))
+    const { members, next } = scanStep(collection, Number(cursor), fitting)
+    const found = pattern === null ? members : matching(collection, members, pattern)
+    return [String(next), hasValues ? (found.flat() as Reply[]) : found.map(([name]) => name)]
   }
 
 export const scanCommands: KeyCommands = {

@@ -7,7 +7,7 @@ import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'
 import { type ScoredMember, scoredMemberOf } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
-import { countOf, parseMultiPop, parseTimeout, refuse, takeRanks } from './parsing.ts'
+import { choiceOf, countOf, parseMultiPop, parseTimeout, refuse, takeRanks, wrongArity } from './parsing.ts'
 import { parseSample, sample } from './sampling.ts'
 import { membersReply, openSortedSet, pairOf, scoreReply } from './scored-members.ts'
 
@@ -106,11 +106,15 @@ const multiPop =
 
 const rank =
   (side: Side): Handler =>
-  ([key, name = NO_BYTES], host) => {
+  ([key, name = NO_BYTES, option, extra], host) => {
+    if (extra !== undefined) wrongArity(side === 'MIN' ? 'zrank' : 'zrevrank')
+    const hasScore = option !== undefined
+    if (hasScore) choiceOf(option, ['WITHSCORE'])
     const set = openSortedSet(host, key)
     const score = set.scoreOf(name)
-    if (score === null) return null
-    return side === 'MIN' ? set.rankOf(score, name) : set.length - 1 - set.rankOf(score, name)
+    if (score === null) return hasScore ? NULL_ARRAY : null
+    const found = side === 'MIN' ? set.rankOf(score, name) : set.length - 1 - set.rankOf(score, name)
+    return hasScore ? [found, scoreReply(score)] : found
   }
 
 export const sortedSetCommands: KeyCommands = {
@@ -133,8 +137,8 @@ export const sortedSetCommands: KeyCommands = {
   zmscore: reading(2, Infinity, ([key, ...names], host) =>
     openSortedSet(host, key).scoresOf(names).map(scoreReply),
   ),
-  zrank: reading(2, 2, rank('MIN')),
-  zrevrank: reading(2, 2, rank('MAX')),
+  zrank: reading(2, Infinity, rank('MIN')),
+  zrevrank: reading(2, Infinity, rank('MAX')),
   zrandmember: reading(1, Infinity, ([key, ...options], host) => {
     const { count, hasOption } = parseSample(options, 'WITHSCORES')
     const members = sample(openSortedSet(host, key).collection, count ?? 1, scoredMemberOf)

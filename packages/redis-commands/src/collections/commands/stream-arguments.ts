@@ -168,7 +168,9 @@ function parseRead(
   }
   const streams = (args.length - at - 1) / 2 || syntaxError()
   if (!Number.isInteger(streams))
-    refuse("ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.")
+    refuse(
+      `ERR Unbalanced '${command}' list of streams: for each stream key an ID or '${command === 'xread' ? '$' : '>'}' must be specified.`,
+    )
   return { keys: args.slice(at + 1, -streams), ids: args.slice(-streams), count, timeoutMs, names, needsAck }
 }
 

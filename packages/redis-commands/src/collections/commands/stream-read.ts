@@ -103,17 +103,22 @@ export function partialReadOf(
   )
 }
 
+/** Returns the rank at which a read begins: after an id, after the last entry for `$`, or at the last entry for `+`. */
+function firstRankOf(stream: Stream, position: string): number {
+  if (position === '>')
+    refuse(
+      'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
+    )
+  if (position === '$') return stream.tree.length
+  return position === '+' ? Math.max(0, stream.tree.length - 1) : stream.rankOf(parseId(position) + 1n)
+}
+
 export const readStreams: Handler = (args, host) => {
   const { keys, ids, count } = parseStreamRead(args)
   // Find all positions first, so that a wrong argument is an error even if the earlier streams fill the reply.
   const ranges = readAll([...keys.entries()], ([index, key]) => {
     const stream = Stream.open(host, key)
-    const after = textOf(ids[index])
-    if (after === '>')
-      refuse(
-        'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
-      )
-    const from = after === '$' ? stream.tree.length : stream.rankOf(parseId(after) + 1n)
+    const from = firstRankOf(stream, textOf(ids[index]))
     return { key, stream, from, to: Math.min(from + count, stream.tree.length) }
   })
   const partial = partialReadOf(host, count, 'read')

@@ -98,6 +98,8 @@ const setId: Handler = ([key, given, ...options], host) => {
   }
   const stream = Stream.open(host, key)
   if (!stream.collection.exists) refuse('ERR no such key')
+  if (id < stream.maxDeletedId)
+    refuse('ERR The ID specified in XSETID is smaller than current max_deleted_entry_id')
   const { length } = stream.tree
   if (stream.rankOf(id + 1n) < length)
     refuse('ERR The ID specified in XSETID is smaller than the target stream top item')

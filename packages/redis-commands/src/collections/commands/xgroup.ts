@@ -70,8 +70,7 @@ const destroy: Handler = ([, key = NO_BYTES, name = NO_BYTES], host) => {
 
 const createConsumer: Handler = ([, key = NO_BYTES, name = NO_BYTES, consumer = NO_BYTES], host) => {
   const group = groupOf(openExisting(host, key), key, name)
-  if (group.consumerNamed(consumer) !== null) return 0
-  group.touchConsumer(consumer, host.now)
+  if (!group.addConsumer(consumer, host.now)) return 0
   group.save()
   return 1
 }

@@ -1,4 +1,6 @@
 // XINFO, which describes a stream, its consumer groups and their consumers.
+//
+// A consumer has one time where Redis has two, because an empty read writes nothing. `idle` and `inactive` are therefore equal.
 import { keywordOf } from '../../arguments.ts'
 import type { KeyCommand } from '../../command.ts'
 import { helpOf } from '../../help.ts'
@@ -49,6 +51,7 @@ function describeInFull(group: Group, count: number, host: CollectionHost): Repl
     return new MapReply([
       ['name', consumer.name],
       ['seen-time', wallTimeOf(host, consumer.seenAt)],
+      ['active-time', wallTimeOf(host, consumer.seenAt)],
       ['pel-count', consumer.pendingCount],
       [
         'pending',
@@ -136,6 +139,7 @@ const describeConsumers: Handler = ([, key = NO_BYTES, group = NO_BYTES], host) 
           ['name', name],
           ['pending', pendingCount],
           ['idle', Math.max(0, host.now - seenAt)],
+          ['inactive', Math.max(0, host.now - seenAt)],
         ]),
     )
 

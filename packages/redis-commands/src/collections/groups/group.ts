@@ -156,6 +156,13 @@ export class Group {
     return consumer.number
   }
 
+  /** Creates the consumer, or returns false if it exists. It then writes nothing, so that only a consumer's first empty poll is a write. */
+  addConsumer(name: Buffer, now: number): boolean {
+    if (this.#records.get(this.#key(kinds.consumerName, name)) !== null) return false
+    this.touchConsumer(name, now)
+    return true
+  }
+
   /** Returns the pending entry of each id, or null. */
   findPending(ids: readonly StreamId[]): (PendingEntry | null)[] {
     return readAll(ids, (id) => this.pendingAt(id))

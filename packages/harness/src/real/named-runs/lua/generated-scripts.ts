@@ -49,7 +49,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   redis: String.raw`
     redis.sha1hex($value) | redis.sha1hex() | redis.error_reply($value) | redis.status_reply($value) | redis.log($scalar, 'x') | redis.log()
     redis.setresp($small) | redis.setresp() | redis.set_repl($small) | redis.set_repl() | redis.replicate_commands() | redis.call($command)
-    redis.pcall($command) | redis.REDIS_VERSION_NUM, redis.LOG_WARNING, redis.REPL_ALL | redis.breakpoint() | redis.acl_check_cmd('get', KEYS[1])`,
+    redis.pcall($command) | type(redis.REDIS_VERSION_NUM), type(os.clock()), redis.LOG_WARNING, redis.REPL_ALL | redis.breakpoint() | redis.acl_check_cmd('get', KEYS[1])`,
   cjson: String.raw`
     cjson.encode($value) | cjson.encode($table) | cjson.decode([==[ $json ]==]) | cjson.decode(cut([==[ $json ]==], $small)) | cjson.decode($value)
     cjson.decode(cjson.encode($table)) | cjson.encode(cjson.decode([==[ $json ]==])) | cjson.encode($value, 1)

@@ -1,9 +1,9 @@
 // Sends generated scripts to a node and to redis-server, and compares the replies (docs/guide/scripts.md, "Differences from Redis").
-import { redisPackage } from '../../redis-comparison/redis-server.ts'
+import { requireReferenceRedis } from '../../redis-comparison/reference-redis.ts'
 import { sideBySide } from '../../redis-comparison/side-by-side.ts'
 import { RespClient, splitArgs } from '../../../shared/store/resp-client.ts'
 import { checkRun } from '../../command-line/check-run.ts'
-import { count } from '../../../shared/command-line/flags.ts'
+import { count, installFlag } from '../../../shared/command-line/flags.ts'
 import type { NamedRun } from '../../../shared/command-line/named-run.ts'
 import { FuzzRandom } from '../../fuzz/fuzz-random.ts'
 import { printLine } from '../../../shared/command-line/output.ts'
@@ -14,10 +14,15 @@ const LIBRARIES = ['cjson', 'cmsgpack', 'struct', 'bit']
 export const luaAnswers: NamedRun = checkRun({
   name: 'lua-answers',
   about: 'compare the replies to generated Lua scripts with those of redis-server',
-  flags: { scripts: count('number of scripts', 10_000), seed: count('seed of the first script', 1) },
-  packages: redisPackage,
-  check: ({ scripts, seed }, directory) =>
-    sideBySide(directory, ({ redis, quorate }) => compare([redis, quorate], seed, scripts)),
+  flags: {
+    scripts: count('number of scripts', 10_000),
+    seed: count('seed of the first script', 1),
+    install: installFlag,
+  },
+  check: async ({ scripts, seed, install }, directory) => {
+    await requireReferenceRedis(install)
+    return sideBySide(directory, ({ redis, quorate }) => compare([redis, quorate], seed, scripts))
+  },
 })
 
 async function compare(ports: readonly number[], firstSeed: number, scripts: number): Promise<string[]> {

@@ -66,6 +66,7 @@ export { Glob } from './keys/glob.ts'
 
 // Writes: commands, the sections that carry them on the wire and in the log, and their answers.
 export * from './values/collection.ts'
+export * from './values/field-deadlines.ts'
 export * from './values/large-value.ts'
 export * from './command/command.ts'
 export * from './command/write-traits.ts'
@@ -316,6 +317,7 @@ export {
 export {
   BASE_LEVEL,
   BUS_LOSS_LEVEL,
+  FIELD_EXPIRY_LEVEL,
   REDIS_7_4_LEVEL,
   clusterLevelFromFeatures,
   directoryFormatOf,

@@ -15,6 +15,8 @@ export const BUS_LOSS_LEVEL: number = 17
 
 /** The level from which every leader serves the commands and options of Redis 7.4, so that the Redis port may report that version. */
 export const REDIS_7_4_LEVEL: number = 17
+/** The level of hashes whose fields have deadlines. A follower does not look for them, because any client can store such bytes. */
+export const FIELD_EXPIRY_LEVEL: number = 17
 
 // The next levels are those of stored data. A follower looks for them in what it is sent, and raises its directory's format first.
 

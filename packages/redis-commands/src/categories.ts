@@ -1,4 +1,5 @@
 // The data type that each key command belongs to, under the name of its ACL category in Redis.
+import { fieldExpiryCommands } from './collections/commands/field-expiry.ts'
 import { hashCommands } from './collections/commands/hashes.ts'
 import { listCommands } from './collections/commands/lists.ts'
 import { setCommands } from './collections/commands/sets.ts'
@@ -22,7 +23,7 @@ export const commandsByCategory: Readonly<Record<string, readonly string[]>> = {
   string: namesOf(stringCommands, counterCommands),
   bitmap: namesOf(bitCommands, bitCountCommands, bitFieldCommands),
   hyperloglog: namesOf(hyperLogLogCommands),
-  hash: [...namesOf(hashCommands), 'hscan'],
+  hash: [...namesOf(hashCommands, fieldExpiryCommands), 'hscan'],
   set: [...namesOf(setCommands), 'sscan'],
   sortedset: [...namesOf(sortedSetCommands, rangeCommands, algebraCommands), 'zscan'],
   list: namesOf(listCommands),

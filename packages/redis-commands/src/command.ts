@@ -21,6 +21,8 @@ export interface CommandContext {
     | 'waits'
     | 'collectionBytesMax'
     | 'isReadOnly'
+    | 'lacksFieldExpiry'
+    | 'sawExpiry'
     | 'large'
   >
   /** Arguments, replies and calls to the draft are charged automatically. A command must charge any other work to this budget. */

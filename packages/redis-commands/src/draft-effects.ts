@@ -7,6 +7,7 @@ import {
   keptIfSmall,
   pageBytesAt,
   type Value,
+  withOwnDeadline,
 } from '@quorate/protocol'
 import { plainValueOf } from './draft-entry.ts'
 import type { Row } from './draft-rows.ts'
@@ -48,13 +49,16 @@ export function effectsOf(changed: readonly Row[]): Effect[] {
       if (stored !== null) effects.push({ op: 'delete', key })
       continue
     }
-    const { expiresAt, pinned } = written
+    const { pinned } = written
+    const plain = plainValueOf(written.value)
+    const head = plain.type === 'bytes' ? withOwnDeadline(written.expiresAt, plain.bytes) : null
+    const expiresAt = head?.deadline ?? written.expiresAt
     // Each written row has an effect, even if it ends with the bytes and the deadline that it had, because WATCH sees only a new version.
     // Values are compared by identity, so only a row whose value was never replaced gets the short effect.
-    if (written.value === stored?.value && pinned === stored.pinned)
+    if (head === null && written.value === stored?.value && pinned === stored.pinned)
       effects.push({ op: 'expire', key, expiresAt })
     else {
-      const value = plainValueOf(written.value)
+      const value: Value = head === null ? plain : { type: 'bytes', bytes: head.bytes }
       const entryClass = classOf(row, written.value)
       effects.push(
         written.value === row.counted

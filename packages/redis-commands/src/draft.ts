@@ -17,7 +17,6 @@ import {
   exceedsKeyLimit,
   UNHASHED_LENGTH,
 } from '@quorate/protocol'
-import { HeadValue } from './formats/head.ts'
 import { continueRow, effectsOf, inheritClass } from './draft-effects.ts'
 import { type DraftEntry, draftEntry, editedSizeOf, sampleOf, sizeOf } from './draft-entry.ts'
 import {
@@ -33,7 +32,7 @@ import { type ListedAccess, withAccess } from './listed-access.ts'
 import type { KeyListing } from './key-listing.ts'
 import { type Attempt, newRow, type Row, type Savepoint } from './draft-rows.ts'
 import { RecentRows } from './recent-rows.ts'
-import { visible } from './visible-entry.ts'
+import { storedEntryOf, visible } from './visible-entry.ts'
 import { exceedsMainThreadBudget } from './work-limit.ts'
 
 export { type DraftEntry, draftEntry } from './draft-entry.ts'
@@ -439,11 +438,7 @@ export class Draft {
     const entry = this.#host.read(row.key, row.name, this.touches)
     row.isTouched = this.touches
     if (row.stored !== undefined) return row.stored
-    // A large program may read hundreds of thousands of heads, whose objects would take much of its memory.
-    row.stored =
-      entry === null || this.#host.large
-        ? entry
-        : draftEntry(HeadValue.wrap(entry.value), entry.expiresAt, entry.pinned)
+    row.stored = entry === null ? null : storedEntryOf(entry, this.#host)
     if (row.earlierValue === undefined) row.earlierClass = entry?.entryClass
     this.#attempt?.readRows.push(row)
     if (row.stored !== null) this.#foundBytes += sizeOf(row.stored) + ENTRY_BYTES

@@ -21,6 +21,8 @@ export interface ProgramHost {
   readonly slot: number
   /** If true, every write fails. */
   readonly isReadOnly: boolean
+  /** True until the cluster has `FIELD_EXPIRY_LEVEL`. */
+  readonly lacksFieldExpiry?: boolean
   /** An evictable collection may not grow beyond this size. */
   readonly collectionBytesMax: number
   /** The size at which a collection's page splits. Reading a collection never depends on it. */
@@ -38,6 +40,8 @@ export interface ProgramHost {
   may(access: 'read' | 'write', key: Uint8Array): boolean
   /** Returns the number of subscribers that would receive the message, or null if the token may not publish it. */
   receivers(message: ChannelMessage): number | null
+  /** Reports a deadline inside a value that the run has found expired. No reply may leave before the log clock has reached it (rule 22). */
+  sawExpiry?(deadline: number): void
   /** Returns a number in [0, 1). */
   random(): number
   /** Set if the host would rather suspend the run for a row on disk than guess. */

@@ -23,12 +23,6 @@ const MODULE_COMMAND = /^(?:json|ft|ts|graph|bf|cf|cms|topk|tdigest)\.\w{1,24}$/
 
 const features: readonly Feature[] = [
   {
-    name: 'the expiry of single fields',
-    commands:
-      'hexpire hexpireat hexpiretime hgetex hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl',
-    advice: 'store each field as a key with its own time to live instead',
-  },
-  {
     name: 'geospatial indexes',
     commands:
       'geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore',

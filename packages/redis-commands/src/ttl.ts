@@ -10,7 +10,7 @@ const MAX = 2n ** 63n - 1n
 export type Unit = 'EX' | 'PX' | 'EXAT' | 'PXAT'
 export const units: readonly Unit[] = ['EX', 'PX', 'EXAT', 'PXAT']
 
-const invalid = (command: string): never => {
+export const invalidExpireTime = (command: string): never => {
   throw new CommandError(`ERR invalid expire time in '${command}' command`)
 }
 
@@ -24,12 +24,12 @@ export function ttlOf(unit: Unit, given: Buffer | undefined, now: number, comman
   const ms = unit.startsWith('E') ? count * 1_000n : count
   const isAbsolute = unit.endsWith('AT')
   const start = BigInt(Math.floor(now))
-  if (ms > MAX || ms < -MAX - 1n || (!isAbsolute && ms + start > MAX)) return invalid(command)
+  if (ms > MAX || ms < -MAX - 1n || (!isAbsolute && ms + start > MAX)) return invalidExpireTime(command)
   const ttl = isAbsolute ? ms - start : ms
   return ttl > TTL_MS_MAX ? limits.ttlMs : Number(ttl)
 }
 
 /** Like `ttlOf`, but rejects a zero or negative argument, which makes no sense when writing a value. */
 export function futureTtlOf(unit: Unit, given: Buffer | undefined, now: number, command: string): number {
-  return parseInt64(given) <= 0n ? invalid(command) : ttlOf(unit, given, now, command)
+  return parseInt64(given) <= 0n ? invalidExpireTime(command) : ttlOf(unit, given, now, command)
 }

@@ -9,9 +9,7 @@ import {
   type BackupPart,
   type BackupTotals,
   CHECKSUM_BYTES,
-  CLASSES_FORMAT_VERSION,
-  COLLECTIONS_FORMAT_VERSION,
-  LONG_KEYS_FORMAT_VERSION,
+  FIELD_EXPIRY_FORMAT_VERSION,
   MAGIC_LINE,
   FORMAT_VERSION,
   EMPTY_TOTALS,
@@ -182,11 +180,7 @@ class BackupValidator {
 }
 
 function checkFormat({ format }: Record<string, unknown>): null {
-  if (
-    ![COLLECTIONS_FORMAT_VERSION, LONG_KEYS_FORMAT_VERSION, CLASSES_FORMAT_VERSION].some(
-      (known) => known === format,
-    )
-  )
+  if (!isNatural(format) || Number(format) <= FORMAT_VERSION || Number(format) > FIELD_EXPIRY_FORMAT_VERSION)
     throw tooNew()
   return null
 }

@@ -10,6 +10,7 @@ import {
   CHECKSUM_BYTES,
   CLASSES_FORMAT_VERSION,
   COLLECTIONS_FORMAT_VERSION,
+  FIELD_EXPIRY_FORMAT_VERSION,
   FORMAT_VERSION,
   LONG_KEYS_FORMAT_VERSION,
   MAGIC_LINE,
@@ -19,15 +20,23 @@ import {
   recordTypes,
   addToTotals,
 } from './format.ts'
-import { hasLongKey, needsPrograms } from './saved-collections.ts'
+import { hasFieldDeadlines, hasLongKey, needsPrograms } from './saved-collections.ts'
 import { toIntervals } from './slot-bitmap.ts'
+
+/** Returns the lowest format that can hold the entry. */
+function formatOf(entry: CopiedEntry): number {
+  if (hasFieldDeadlines(entry)) return FIELD_EXPIRY_FORMAT_VERSION
+  if (entry.entryClass !== undefined) return CLASSES_FORMAT_VERSION
+  if (hasLongKey(entry)) return LONG_KEYS_FORMAT_VERSION
+  return needsPrograms(entry) ? COLLECTIONS_FORMAT_VERSION : FORMAT_VERSION
+}
 
 export class BackupWriter {
   /** Each record's checksum is chained to the previous one, so that a missing or duplicated record is detected. */
   #checksum = crc32(MAGIC_LINE)
   #partTotals: BackupTotals = EMPTY_TOTALS
   #fileTotals: BackupTotals = EMPTY_TOTALS
-  #format = FORMAT_VERSION
+  #format: number = FORMAT_VERSION
 
   get totals(): BackupTotals {
     return this.#fileTotals
@@ -44,21 +53,11 @@ export class BackupWriter {
 
   entries(entries: readonly CopiedEntry[]): Buffer {
     this.#partTotals = addToTotals(this.#partTotals, entries)
-    const format = this.#formatFor(entries)
+    const format = entries.reduce((highest, entry) => Math.max(highest, formatOf(entry)), this.#format)
     if (format === this.#format) return this.record(recordTypes.entries, encodeEntries(entries))
     this.#format = format
     const announcement = this.#json(recordTypes.format, { format })
     return Buffer.concat([announcement, this.record(recordTypes.entries, encodeEntries(entries))])
-  }
-
-  /** Returns the format of the file once it has these entries. */
-  #formatFor(entries: readonly CopiedEntry[]): number {
-    if (this.#format === CLASSES_FORMAT_VERSION || entries.some(({ entryClass }) => entryClass !== undefined))
-      return CLASSES_FORMAT_VERSION
-    if (this.#format === LONG_KEYS_FORMAT_VERSION || entries.some(hasLongKey)) return LONG_KEYS_FORMAT_VERSION
-    return this.#format === COLLECTIONS_FORMAT_VERSION || entries.some(needsPrograms)
-      ? COLLECTIONS_FORMAT_VERSION
-      : FORMAT_VERSION
   }
 
   endPart(): Buffer {

@@ -14,6 +14,7 @@ import {
   pagePrefix,
   QuorateError,
   slotOf,
+  withShiftedDeadlines,
   writeCollectionHeader,
 } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
@@ -33,6 +34,8 @@ export interface CollectionWriterDeps {
   readonly clock: () => number
   /** How far `clock` is ahead of the wall clock, on which the saved deadlines are. Default: 0. */
   readonly clockLeadMs?: number
+  /** The same for the log clock of a key's shard, on which the deadlines of fields are stored. Default: 0. */
+  readonly clockLeadOf?: (key: Uint8Array) => number
 }
 
 export type CollectionOutcome = 'written' | 'present' | 'expired'
@@ -57,7 +60,10 @@ export class CollectionWriter {
     this.#deps = deps
     const header = headerOf(head) ?? assert.fail('the entry is not the head of a collection')
     this.#id = randomBytes(COLLECTION_ID_BYTES)
-    this.#head = { ...head, value: Buffer.from(head.value) }
+    this.#head = {
+      ...head,
+      value: Buffer.from(withShiftedDeadlines(deps.clockLeadOf?.(head.key) ?? 0, head.value, 1)),
+    }
     writeCollectionHeader(this.#head.value.subarray(1), { ...header, id: this.#id })
     this.#ownerKey = ownerKey(slotOf(head.key), this.#id)
   }

@@ -14,8 +14,10 @@ export const FORMAT_VERSION = 1
 export const COLLECTIONS_FORMAT_VERSION = 2
 /** The format of a file with keys of over 1 KiB, which a reader of format 2 would report as damaged. It is announced in the same way. */
 export const LONG_KEYS_FORMAT_VERSION = 3
-/** The format of a file in which an entry has a class, and the highest format. It is announced in the same way. */
+/** The format of a file in which an entry has a class. It is announced in the same way. */
 export const CLASSES_FORMAT_VERSION = 4
+/** The format of a file in which a hash's field has a deadline, which a reader of format 4 would ignore. It is the highest format. */
+export const FIELD_EXPIRY_FORMAT_VERSION = 5
 /** `type u8 | length u32`. */
 export const RECORD_HEAD_BYTES = 5
 export const CHECKSUM_BYTES = 4

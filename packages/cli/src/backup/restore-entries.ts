@@ -11,6 +11,7 @@ import {
   META_GROUP,
   pinnedDatabaseOf,
   QuorateError,
+  withShiftedDeadlines,
 } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
 import { FAILED_MAX, writeEntries } from './bulk-writer.ts'
@@ -209,6 +210,8 @@ export interface RestoreDeps {
   readonly clock: () => number
   /** How far `clock` is ahead of the wall clock, on which the saved deadlines are. Default: 0. */
   readonly clockLeadMs?: number
+  /** The same for the log clock of a key's shard, on which the deadlines of fields are stored. Default: 0. */
+  readonly clockLeadOf?: (key: Uint8Array) => number
   readonly rateLimiter: EntryRateLimiter
   readonly sleep: (ms: number) => Promise<void>
 }
@@ -268,7 +271,8 @@ async function* selectedEntries(
       else if (isInOccupiedDatabase(work, entry)) counts.unrestorable.occupied += 1
       else if (pageBytesOf(entry) === 0) {
         // Copy the entry, because with views each write in flight could keep another chunk of the file in memory.
-        const copied = { ...entry, key: Buffer.from(entry.key), value: Buffer.from(entry.value) }
+        const value = Buffer.from(withShiftedDeadlines(work.clockLeadOf?.(entry.key) ?? 0, entry.value, 1))
+        const copied = { ...entry, key: Buffer.from(entry.key), value }
         yield Object.assign(toSavedEntry(copied), { copied })
       }
     }

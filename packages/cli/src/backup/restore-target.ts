@@ -1,11 +1,19 @@
 // Checks, before a restore writes anything, whether the cluster can take the backup's collections and pinned databases
 // (docs/operations/backup.md, "Collections and queues").
-import { type CallOptions, humanBytes, listDatabases, listNodes, selectedNumber } from '@quorate/inspection'
+import {
+  type CallOptions,
+  featureLevelsOf,
+  humanBytes,
+  listDatabases,
+  listNodes,
+  selectedNumber,
+} from '@quorate/inspection'
 import {
   COLLECTION_ID_BYTES,
   type CopiedEntry,
   encodeOwnerRecord,
   encodeValue,
+  FIELD_EXPIRY_LEVEL,
   limits,
   ownerKey,
   PINNED_DATABASE_FRACTION,
@@ -18,7 +26,7 @@ import {
 import type { CliCache } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
 import { sizeOf } from './format.ts'
-import { needsPrograms, pageBytesOf } from './saved-collections.ts'
+import { hasFieldDeadlines, needsPrograms, pageBytesOf } from './saved-collections.ts'
 import type { KeySelection } from './selection.ts'
 
 /** Space that stays free in a database, because a leader admits the rewrite of an owner record as if the record were new. */
@@ -42,12 +50,14 @@ function restoredSizeOf(entry: CopiedEntry): number {
 /** Summarizes the selected collections and pinned databases of a backup, or of one of its parts. */
 export class RedisContent {
   hasPages = false
+  hasFieldDeadlines = false
   readonly databaseBytes: Map<PinnedDatabase, number> = new Map()
 
   /** `entry` must not be a page or an owner record, because a head accounts for those. */
   add(entry: CopiedEntry): void {
     if (!needsPrograms(entry)) return
     this.hasPages ||= pageBytesOf(entry) > 0
+    this.hasFieldDeadlines ||= hasFieldDeadlines(entry)
     const database = pinnedDatabaseOf(entry.key)
     if (database !== undefined)
       this.databaseBytes.set(database, (this.databaseBytes.get(database) ?? 0) + restoredSizeOf(entry))
@@ -56,6 +66,7 @@ export class RedisContent {
   /** A database is one slot, so it is in only one complete part. */
   addPart(part: RedisContent): void {
     this.hasPages ||= part.hasPages
+    this.hasFieldDeadlines ||= part.hasFieldDeadlines
     for (const [database, bytes] of part.databaseBytes) this.databaseBytes.set(database, bytes)
   }
 }
@@ -76,9 +87,10 @@ export interface TargetDeps {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** @throws if a database would not fit. */
+/** @throws if a database would not fit, or if fields would not expire. */
 export async function inspectTarget(deps: TargetDeps, content: RedisContent): Promise<RestoreTarget> {
   const { cache, bytesMax } = deps
+  if (content.hasFieldDeadlines) await checkFieldExpiry(deps)
   const occupied = new Set<PinnedDatabase>()
   for (const [database, bytes] of content.databaseBytes) {
     if (await hasSelectedKey(deps, database)) occupied.add(database)
@@ -94,6 +106,14 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
     )
   }
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
+}
+
+async function checkFieldExpiry({ cache, call }: TargetDeps): Promise<void> {
+  if (featureLevelsOf(listNodes(await cache.status(call))).current < FIELD_EXPIRY_LEVEL)
+    throw new HintedError(
+      'the backup has hashes whose fields expire, which this cluster does not support yet: nothing was restored',
+      'upgrade all nodes, and run: quorate finalize-upgrade',
+    )
 }
 
 /** Returns the bytes that can be written into an empty database under this size limit. */

@@ -3,6 +3,7 @@ import {
   type CollectionHeader,
   collectionIdOf,
   type CopiedEntry,
+  deadlineSummaryAt,
   decodeCollectionHeader,
   decodeOwnerRecord,
   isCollectionHead,
@@ -43,6 +44,9 @@ export function hasLongKey({ key, value }: CopiedEntry): boolean {
     value.length > limits.shortKeyBytes && isOwnerKey(key) ? decodeOwnerRecord(value.subarray(1)) : null
   return isLongKey(owner?.key ?? key)
 }
+
+/** Returns true for an entry that needs backup format 5. */
+export const hasFieldDeadlines = ({ value }: CopiedEntry): boolean => deadlineSummaryAt(value, 1) !== null
 
 const hexOf = (id: Uint8Array): string => Buffer.from(id).toString('hex')
 const idOf = ({ key }: CopiedEntry): string => hexOf(collectionIdOf(key))

@@ -1,6 +1,6 @@
 // Writes one backup. Data from the nodes is encoded as records, validated as a restore would validate it, and written to the destination.
 import type { ClockLeads } from '@quorate/inspection'
-import type { CopiedEntry } from '@quorate/protocol'
+import { type CopiedEntry, withShiftedDeadlines } from '@quorate/protocol'
 import { BackupReader } from './backup-reader.ts'
 import { BackupWriter } from './backup-writer.ts'
 import type { ClusterRpc } from './cluster-rpc.ts'
@@ -80,8 +80,11 @@ export async function writeBackup(work: BackupDeps, counts: BackupCounts): Promi
   }
 }
 
-const onWallClock = (entry: CopiedEntry, leadMs: number): CopiedEntry =>
-  entry.expiresAt === 0 ? entry : { ...entry, expiresAt: entry.expiresAt - leadMs }
+const onWallClock = (entry: CopiedEntry, leadMs: number): CopiedEntry => ({
+  ...entry,
+  value: withShiftedDeadlines(-leadMs, entry.value, 1),
+  expiresAt: entry.expiresAt === 0 ? 0 : entry.expiresAt - leadMs,
+})
 
 function recordOf(
   step: BackupStep,

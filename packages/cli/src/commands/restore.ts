@@ -7,6 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import {
   type CallOptions,
   escapeLine,
+  fetchKeyClockLeads,
   fetchSmallestClockLead,
   humanBytes,
   humanDuration,
@@ -188,7 +189,10 @@ async function restore(
   try {
     await withClusterRpc(context, options, cache, async (cluster, timeoutMs) => {
       const clockLeadMs = await fetchSmallestClockLead(cache, { signal, timeout })
-      const clocks = { clock: await raiseVersions(cluster, checked, timeoutMs), clockLeadMs }
+      const clockLeadOf = checked.content.hasFieldDeadlines
+        ? await fetchKeyClockLeads(cache, { signal, timeout })
+        : () => 0
+      const clocks = { clock: await raiseVersions(cluster, checked, timeoutMs), clockLeadMs, clockLeadOf }
       const { sleep } = cluster
       const modes = {
         replaces: options.replace === true,

@@ -139,7 +139,7 @@ test('the backup reader skips unknown optional records, and refuses unknown requ
     const part = { shard: 1, index: 1, clock: 1, lastVersion: 1, slots: all }
     return [
       writer.begin(header),
-      writer.record(type, Buffer.from('{"format":5}')),
+      writer.record(type, Buffer.from('{"format":6}')),
       writer.part(part),
       writer.endPart(),
       writer.end(),

@@ -4,6 +4,7 @@ import { hasLockForm } from '../values/lock-value.ts'
 import { type CollectionType, decodeCollectionHeader } from '../values/collection.ts'
 import type { EvictionPolicy } from '../operator/redis-settings.ts'
 import type { KeyKind } from './key-scan.ts'
+import { ownDeadlineAt } from '../values/field-deadlines.ts'
 import { isLargeValueHead } from '../values/large-value.ts'
 import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from '../values/placeholder.ts'
 import { hasTagStateMark, isTagStateKey } from '../values/tags.ts'
@@ -24,12 +25,15 @@ export function keyKindOf(key: Uint8Array, value: Value): KeyKind {
   return isLockRecord(key, bytes) ? 'lock' : redisTypeOf(bytes)
 }
 
+const ownDeadlineOf = (value: Value, expiresAt: number): number =>
+  value.type === 'bytes' ? ownDeadlineAt(expiresAt, value.bytes) : expiresAt
+
 /** Returns true if a database with this policy may evict the entry, unless its key has a lock prefix. */
 export const mayEvictBy = (
   policy: EvictionPolicy,
   { key, value, expiresAt }: { readonly key: Uint8Array; readonly value: Value; readonly expiresAt: number },
 ): boolean =>
-  (policy === 'allkeys-lru' || (policy === 'volatile-lru' && expiresAt !== 0)) &&
+  (policy === 'allkeys-lru' || (policy === 'volatile-lru' && ownDeadlineOf(value, expiresAt) !== 0)) &&
   isDataKind(keyKindOf(key, value))
 
 /** Returns true if a flush of the database with this prefix removes the entry. A native lock stays. */

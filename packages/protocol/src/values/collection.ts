@@ -72,6 +72,20 @@ export function pageBytesAt(bytes: Uint8Array, at = 0, length: number = bytes.le
 /** Apply reads every head that it writes, and a view of the head's own bytes would be an allocation each time. */
 const float = new DataView(new ArrayBuffer(8))
 
+/** The header is followed by `seed u32 | nextPage u48 | rootLength u32 | root | trailer`. */
+export const ROOT_LENGTH_AT: number = COLLECTION_HEADER_BYTES + 10
+export const ROOT_AT: number = ROOT_LENGTH_AT + 4
+
+/** Returns the offset in `bytes` of the trailer of the hash whose head is `bytes[at..at + length)`. Returns 0 if there is no such trailer. */
+export function hashTrailerAt(bytes: Uint8Array, at: number, length: number): number {
+  if (length <= ROOT_AT || !isCollectionHead(bytes, at, length)) return 0
+  if (collectionTypes[bytes[at + HEAD_MARK.length] ?? 0] !== 'hash') return 0
+  let rootLength = 0
+  for (let byte = 3; byte >= 0; byte -= 1)
+    rootLength = 256 * rootLength + (bytes[at + ROOT_LENGTH_AT + byte] ?? 0)
+  return ROOT_AT + rootLength < length ? at + ROOT_AT + rootLength : 0
+}
+
 /** The u32 after the header of a stream that has consumer groups. Other streams have 0 there. */
 export const GROUPS_MARK = 1
 

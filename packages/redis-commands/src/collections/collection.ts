@@ -7,7 +7,7 @@ import { CommandError, wrongType } from '../errors.ts'
 import { freePages } from './free-pages.ts'
 import {
   emptyHead,
-  encodeGroupsTrailer,
+  encodeTrailer,
   type Head,
   HeadValue,
   NO_PAGES,
@@ -42,12 +42,12 @@ export class Collection {
   readonly type: CollectionType
   /** False for a missing key, which commands see as an empty collection. */
   readonly exists: boolean
-  /** The average stored size of a member when the collection was opened; at least 1. The records of groups count as members. */
+  /** The average stored size of a member when the collection was opened; at least 1. The records of groups and deadlines count as members. */
   readonly memberBytes: number
   readonly tree: Tree
-  /** The second tree of a hashed sorted set, or the consumer groups of a stream. Empty otherwise. */
+  /** The second tree of a hashed sorted set, the consumer groups of a stream, or the deadlines of a hash's fields. Empty otherwise. */
   readonly index: Tree
-  /** Only a stream has counters. */
+  /** The counters of a stream, or the summary of a hash's deadlines. */
   counters: Buffer
   seed: number
   readonly #host: CollectionHost
@@ -59,7 +59,7 @@ export class Collection {
     this.type = head.type
     this.exists = exists
     const { counters, index } = trailerOf(head)
-    const items = head.length + (head.type === 'stream' && head.pages.bytes > 0 ? index.length : 0)
+    const items = head.length + (head.type !== 'zset' && head.pages.bytes > 0 ? index.length : 0)
     this.memberBytes = (head.pages.bytes + head.root.length) / Math.max(1, items)
     this.seed = head.seed
     this.counters = counters
@@ -200,10 +200,10 @@ export class Collection {
     const { type, tree } = this
     const host = this.#host
     const { length, root } = tree
-    const hasGroups = type === 'stream' && this.index.length > 0
+    const hasRecords = type !== 'zset' && this.index.length > 0
     if (isDraining || length < this.#opened.length) host.noteRemoval()
-    const seed = type !== 'stream' ? this.seed : hasGroups ? GROUPS_MARK : 0
-    const trailer = hasGroups ? encodeGroupsTrailer(this) : this.#hasIndex ? this.index.root : this.counters
+    const seed = type !== 'stream' ? this.seed : hasRecords ? GROUPS_MARK : 0
+    const trailer = hasRecords ? encodeTrailer(this) : this.#hasIndex ? this.index.root : this.counters
     const head: Head = { type, length, pages: this.#pages.save(), seed, root, trailer }
     if (length === 0 && type !== 'stream') return host.writeHead(this.#key, null, false)
     if (totalBytes(head) > this.openedBytes)

@@ -91,13 +91,17 @@ export class Dictionary {
     return tree.length - length
   }
 
-  /** Returns the number of members that existed. */
-  delete(names: readonly Buffer[]): number {
-    if (this.length === 0) return 0
+  /** Returns the ranks of those members that exist, in any order. */
+  ranksOf(names: readonly Buffer[]): number[] {
     const found = this.collection.isHashed
       ? this.locate(names).filter(({ stored }) => stored !== null)
       : names.map((name) => this.#findInHead(name)).filter(({ value }) => value !== null)
-    return this.tree.removeEach(found.map(({ rank }) => rank))
+    return found.map(({ rank }) => rank)
+  }
+
+  /** Returns the number of members that existed. */
+  delete(names: readonly Buffer[]): number {
+    return this.length === 0 ? 0 : this.tree.removeEach(this.ranksOf(names))
   }
 
   /**

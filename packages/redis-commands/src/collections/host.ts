@@ -197,6 +197,10 @@ export class CollectionHost {
     return true
   }
 
+  sawExpiry(deadline: number): void {
+    this.#context.host.sawExpiry?.(deadline)
+  }
+
   noteRemoval(): void {
     this.#context.draft.noteRemoval()
   }

@@ -1,5 +1,6 @@
 // The command table for hashes, sets, sorted sets, lists and streams.
 import type { KeyCommands } from '../command.ts'
+import { fieldExpiryCommands } from './commands/field-expiry.ts'
 import { hashCommands } from './commands/hashes.ts'
 import { listCommands } from './commands/lists.ts'
 import { scanCommands } from './commands/scans.ts'
@@ -11,6 +12,7 @@ import { streamCommands } from './commands/streams.ts'
 
 export const collectionCommands: KeyCommands = {
   ...hashCommands,
+  ...fieldExpiryCommands,
   ...setCommands,
   ...sortedSetCommands,
   ...rangeCommands,

@@ -14,6 +14,8 @@ import {
   isCollectionHead,
   isLargeValueHead,
   pageBytesAt,
+  ROOT_AT,
+  ROOT_LENGTH_AT,
   type Value,
   writeCollectionHeader,
 } from '@quorate/protocol'
@@ -41,14 +43,12 @@ export interface Head {
    */
   readonly seed: number
   readonly root: Buffer
-  /** The root of a sorted set's index, or the counters of a stream and the root of its groups. */
+  /** The root of a sorted set's index, the counters of a stream and the root of its groups, or the deadlines of a hash's fields. */
   readonly trailer: Buffer
 }
 
 const SEED_AT = COLLECTION_HEADER_BYTES
 const NEXT_PAGE_AT = SEED_AT + 4
-const ROOT_LENGTH_AT = NEXT_PAGE_AT + 6
-const ROOT_AT = ROOT_LENGTH_AT + 4
 
 export const emptyHead = (type: CollectionType): Head => ({
   type,
@@ -146,7 +146,8 @@ const NO_INDEX = { root: EMPTY_LEAF, length: 0 }
 const INDEX_LENGTH_BYTES = 6
 
 export function trailerOf({ type, seed, length, trailer }: Head): Trailer {
-  if (seed === 0 || (type !== 'zset' && type !== 'stream')) return { counters: trailer, index: NO_INDEX }
+  const hasIndex = type === 'hash' ? trailer.length > 0 : seed !== 0 && (type === 'zset' || type === 'stream')
+  if (!hasIndex) return { counters: trailer, index: NO_INDEX }
   if (type === 'zset') return { counters: NO_BYTES, index: { root: trailer, length } }
   const lengthAt = 1 + (trailer[0] ?? 0)
   const rootAt = lengthAt + INDEX_LENGTH_BYTES
@@ -157,8 +158,8 @@ export function trailerOf({ type, seed, length, trailer }: Head): Trailer {
   }
 }
 
-/** Encodes the trailer of a stream with consumer groups: `countersLength u8 | counters | indexLength u48 | root`. */
-export function encodeGroupsTrailer({ counters, index }: Trailer): Buffer {
+/** Encodes the trailer of a stream with consumer groups, or of a hash with deadlines: `countersLength u8 | counters | indexLength u48 | root`. */
+export function encodeTrailer({ counters, index }: Trailer): Buffer {
   const length = Buffer.allocUnsafe(INDEX_LENGTH_BYTES)
   length.writeUIntLE(index.length, 0, INDEX_LENGTH_BYTES)
   return Buffer.concat([Buffer.of(counters.length), counters, length, index.root])

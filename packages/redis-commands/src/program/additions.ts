@@ -3,6 +3,7 @@
 import type { CollectionType } from '@quorate/protocol'
 import assert from 'node:assert/strict'
 import type { CommandContext } from '../command.ts'
+import { CommandError } from '../errors.ts'
 import { compareBytes } from '../formats/byte-ranges.ts'
 import { NO_BYTES } from '../formats/page.ts'
 import type { ProgramCommand } from './body.ts'
@@ -66,6 +67,9 @@ const additions: ReadonlyMap<string, Addition> = new Map(
       type: 'hash',
       argumentsPerMember: 2,
       add(hash, args, onAdded) {
+        // After this error the commands run singly, so no client sees it.
+        if (hash.index.length > 0)
+          throw new CommandError('ERR a field has a deadline, which only a single HSET removes')
         new Dictionary(hash).set(fieldsOf(args, 1, 'hset'), onAdded)
         return true
       },

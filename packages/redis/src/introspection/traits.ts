@@ -19,7 +19,7 @@ const LATENCY_REPORTS = 'latency|doctor latency|graph latency|histogram latency|
 export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
   {
     denyoom: `copy set setnx setex psetex getset mset msetnx append setrange incr decr incrby decrby incrbyfloat
-    pfadd pfmerge setbit bitop bitfield hset hmset hsetnx hincrby hincrbyfloat sadd sinterstore sunionstore sdiffstore
+    pfadd pfmerge setbit bitop bitfield hset hmset hsetnx hsetex hincrby hincrbyfloat sadd sinterstore sunionstore sdiffstore
     zadd zincrby zrangestore zunionstore zinterstore zdiffstore lpush rpush lpushx rpushx rpoplpush
     brpoplpush lmove blmove lset linsert xadd xsetid xgroup|create xgroup|createconsumer sort subscribe psubscribe ssubscribe`,
     fast: `ping echo hello auth select reset quit role time publish spublish multi discard watch unwatch
@@ -28,7 +28,8 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     pfadd strlen incr decr incrby decrby incrbyfloat getbit bitfield_ro hset hmset hsetnx hincrby hincrbyfloat
     hdel hget hmget hexists hstrlen hlen sadd srem spop smove scard sismember smismember zadd zincrby
     zrem zpopmin zpopmax bzpopmin bzpopmax zcard zscore zmscore zrank zrevrank zcount zlexcount lpush
-    rpush lpushx rpushx lpop rpop llen xadd xsetid xdel xlen xack xclaim xautoclaim`,
+    rpush lpushx rpushx lpop rpop llen xadd xsetid xdel xlen xack xclaim xautoclaim hexpire hpexpire hexpireat
+    hpexpireat httl hpttl hexpiretime hpexpiretime hpersist hsetex hgetex hgetdel`,
     write: 'function|flush',
     admin: `sentinel client|no-evict client|kill client|unblock client|list config|get config|set
     config|resetstat slowlog|get slowlog|len slowlog|reset`,
@@ -67,7 +68,7 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
 /** Tips tell a cluster client which nodes get a command, and how to merge their replies. */
 export const tips: ReadonlyMap<string, readonly string[]> = byCommand(
   {
-    nondeterministic_output: `info time scan randomkey ttl pttl hrandfield spop srandmember zrandmember hscan sscan zscan xadd
+    nondeterministic_output: `info time scan randomkey ttl pttl httl hpttl hrandfield spop srandmember zrandmember hscan sscan zscan xadd
     xtrim xpending xclaim xautoclaim xinfo|consumers client|info client|list cluster|slots cluster|shards cluster|nodes cluster|info
     cluster|myshardid object|encoding object|refcount object|idletime slowlog|get slowlog|len ${LATENCY_REPORTS}`,
     'request_policy:all_nodes': `config|set script|load script|flush slowlog|get slowlog|len slowlog|reset
@@ -103,9 +104,9 @@ export const keyFlags: ReadonlyMap<string, readonly string[]> = byCommand(
     'RW delete': `delifeq hdel srem zrem zremrangebyrank zremrangebyscore zremrangebylex lrem ltrim xtrim xdel
     xautoclaim xgroup|destroy xgroup|delconsumer`,
     'RW delete variable_flags': 'delex',
-    'RW access update': `getset getex incr decr incrby decrby incrbyfloat setbit hincrby hincrbyfloat zincrby eval evalsha`,
+    'RW access update': `getset getex hgetex incr decr incrby decrby incrbyfloat setbit hincrby hincrbyfloat zincrby eval evalsha`,
     'RW access update variable_flags': 'set bitfield',
-    'RW access delete': `getdel spop zpopmin zpopmax bzpopmin bzpopmax zmpop bzmpop lpop rpop blpop brpop lmpop blmpop`,
+    'RW access delete': `getdel hgetdel spop zpopmin zpopmax bzpopmin bzpopmax zmpop bzmpop lpop rpop blpop brpop lmpop blmpop`,
     'OW insert': 'setnx msetnx',
     'OW update': 'setex psetex mset',
     'RW access delete, OW update': 'rename',

@@ -1,6 +1,6 @@
 // The host of one run at the port. It answers from the reads that the port has made so far, and guesses that any other key is missing.
 import { bufferOf, type ProgramHost } from '@quorate/redis-commands'
-import { type ChannelMessage, type ProgramEntry, slotOf } from '@quorate/protocol'
+import { type ChannelMessage, deadlineSummaryAt, type ProgramEntry, slotOf } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { Context } from '../context.ts'
 import { type KeyRead, type KeyReads, nameOf } from '../keyspace/key-read.ts'
@@ -22,6 +22,8 @@ export class PortHost implements ProgramHost {
   readonly used: Map<string, Buffer> = new Map()
   readonly guessedKeys: Buffer[] = []
   readonly guessedChannels: Map<string, ChannelMessage> = new Map()
+  /** True once the run has read a hash whose fields expire. Their deadlines are on the log clock, which only a leader knows. */
+  hasReadFieldDeadlines = false
   readonly #random: Random
   readonly #reads: KeyReads
   readonly #receivers: ReadonlyMap<string, number>
@@ -45,6 +47,8 @@ export class PortHost implements ProgramHost {
     const read = this.#reads.get(name)
     if (read === undefined && !this.used.has(name)) this.guessedKeys.push(key)
     this.used.set(name, key)
+    this.hasReadFieldDeadlines ||=
+      read?.stored?.type === 'bytes' && deadlineSummaryAt(read.stored.bytes) !== null
     return read?.stored === undefined
       ? null
       : {

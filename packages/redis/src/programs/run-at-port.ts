@@ -31,7 +31,7 @@ const FETCHES_BEFORE_DECLARED = 2
 
 /** Signals that the reply is too large to build until the pipeline's earlier replies are sent. The attempt has changed nothing. */
 const LONG_REPLY: unique symbol = Symbol('long reply')
-/** Signals that the program writes, or reads the pages of a collection. */
+/** Signals that the program writes, or reads the pages of a collection or the deadlines of fields. */
 const NEEDS_LEADER: unique symbol = Symbol('needs leader')
 
 type Signal = typeof LONG_REPLY | typeof NEEDS_LEADER
@@ -105,7 +105,8 @@ class PortRun {
       const finished = await this.#runOnce()
       if (finished === LONG_REPLY) return finished
       const { host } = finished
-      if (host.guessedKeys.some((key) => isCollectionKey(key))) return NEEDS_LEADER
+      if (host.hasReadFieldDeadlines || host.guessedKeys.some((key) => isCollectionKey(key)))
+        return NEEDS_LEADER
       if (await this.#confirmGuesses(host)) return finished
       if (fetches > 0) work += finished.work
       if (fetches === FETCHES_BEFORE_DECLARED) await this.#fetchDeclared(({ script }) => script !== null)

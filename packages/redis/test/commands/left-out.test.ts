@@ -8,7 +8,6 @@ const { send } = modelClient(new ModelStore())
 describe.each([
   ['geoadd', 'geospatial indexes'],
   ['fcall', 'functions'],
-  ['hexpire', 'the expiry of single fields'],
   ['module', 'modules'],
   ['JSON.SET', 'modules'],
   ['FT._LIST', 'modules'],

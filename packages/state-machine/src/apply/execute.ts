@@ -11,11 +11,15 @@ import {
   classAfterEdit,
   conditionHolds,
   deadlineAfter,
+  deadlineSummaryAt,
   decodeLimitValue,
   encodeLimitValue,
   encodeValue,
   isFillLease,
+  isPastSummary,
   limits,
+  ownDeadlineAt,
+  withOwnDeadline,
 } from '@quorate/protocol'
 import { unreachable } from '../assert.ts'
 import { type ShardEntry, entryValue, type MaybeEntry, makeEntry } from '../entries/entry.ts'
@@ -108,14 +112,9 @@ export function execute(command: SingleCommand, before: MaybeEntry, writeContext
     case 'limit':
       return limit(command, before, writeContext)
     case 'touch':
-      return updateDeadline(
-        command,
-        before,
-        deadlineAfter(writeContext.clock, command.ttl),
-        writeContext.version,
-      )
+      return updateDeadline(command, before, deadlineAfter(writeContext.clock, command.ttl), writeContext)
     case 'persist':
-      return updateDeadline(command, before, 0, writeContext.version)
+      return updateDeadline(command, before, 0, writeContext)
     default:
       return unreachable(command)
   }
@@ -130,16 +129,19 @@ function updateDeadline(
   { key, entryClass }: { readonly key: Uint8Array; readonly entryClass?: EntryClass | undefined },
   before: MaybeEntry,
   deadline: number,
-  version: number,
+  { version, clock }: WriteContext,
 ): Execution {
-  if (before === null) return { changed: false, result: { type: 'touched', version: 0 } }
-  if (before.deadline === deadline)
+  if (before === null || isPastSummary(deadlineSummaryAt(before.value, 1), clock))
+    return { changed: false, result: { type: 'touched', version: 0 } }
+  if (ownDeadlineAt(before.deadline, before.value, 1) === deadline)
     return { changed: false, result: { type: 'touched', version: before.version } }
+  // A hash whose fields expire has the key's deadline in its head, and still expires with its last field.
+  const head = withOwnDeadline(deadline, before.value, 1)
   const entry = makeEntry(
     key,
-    before.value,
+    head?.bytes ?? before.value,
     version,
-    deadline,
+    head?.deadline ?? deadline,
     before.pinned,
     entryClass ?? before.entryClass,
   )

@@ -6,6 +6,7 @@ import {
   type Command,
   conditionHolds,
   dependsOnEntry,
+  ownDeadlineAt,
 } from '@quorate/protocol'
 import { contentOf } from '../entries/entry-content.ts'
 import { type ShardEntry, type MaybeEntry, makeEntry } from '../entries/entry.ts'
@@ -69,8 +70,8 @@ function withSettingsOf(old: ShardEntry, change: TransactionChange, entry: Shard
   if (needsClassesLevel(change) && contentOf(old.value) === 'placeholder') return entry
   const { key, keeps } = change
   const { value, version, pinned, entryClass } = entry
-  if (keeps === 'deadline') return makeEntry(key, value, version, old.deadline, pinned, entryClass)
-  const { deadline } = keeps === 'pin' ? entry : old
+  const deadline = keeps === 'pin' ? entry.deadline : ownDeadlineAt(old.deadline, old.value, 1)
+  if (keeps === 'deadline') return makeEntry(key, value, version, deadline, pinned, entryClass)
   const keptClass = entryClass ?? classAfterEdit(old.entryClass)
   return makeEntry(key, value, version, deadline, pinned || old.pinned, keptClass)
 }

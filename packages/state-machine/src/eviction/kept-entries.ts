@@ -7,6 +7,7 @@ import {
   isLimitValue,
   isPinnedDatabaseSlot,
   limits,
+  ownDeadlineAt,
   pageBytesAt,
 } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES, type EntryFields } from '../entries/entry.ts'
@@ -22,7 +23,10 @@ export const isLastingCollection = (
   at: number,
   length: number,
   deadline: number,
-): boolean => deadline === 0 && isCollectionHead(bytes, at, length) && !isLargeValueHead(bytes, at, length)
+): boolean =>
+  isCollectionHead(bytes, at, length) &&
+  !isLargeValueHead(bytes, at, length) &&
+  ownDeadlineAt(deadline, bytes, at, length) === 0
 
 /**
  * Returns true if an entry with the untagged value bytes[at..at + length) is kept. A rate limit and a collection show it by their values, so

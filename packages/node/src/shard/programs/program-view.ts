@@ -48,7 +48,7 @@ export type PendingEntries = ReadonlyMap<string, ProgramEntry | null>
 
 export type ProgramSettings = Pick<
   ProgramHost,
-  'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'clockLeadMs'
+  'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'clockLeadMs' | 'lacksFieldExpiry'
 >
 
 /** What the runs of one batch share. */
@@ -80,7 +80,10 @@ export class ProgramView implements ProgramHost {
   readonly pageBytes: number
   readonly rowBytes: number
   readonly collectionBytesMax: number
+  readonly lacksFieldExpiry: boolean
   readonly large: LargeProgramHost | null
+  /** The latest deadline of a field that the run has found expired, or 0. */
+  lastExpiry = 0
   /** Each key that the run used, once. */
   readonly keys: Uint8Array[] = []
   /** The entries of `keys` before the run, by key name. They include expired entries, which still take space. */
@@ -121,6 +124,7 @@ export class ProgramView implements ProgramHost {
     this.pageBytes = settings.pageBytes
     this.rowBytes = settings.rowBytes ?? limits.valueBytes
     this.collectionBytesMax = settings.collectionBytesMax
+    this.lacksFieldExpiry = settings.lacksFieldExpiry === true
     this.#rows = rows
     this.large = large ?? null
     this.#limits = large?.limits ?? programLimits
@@ -164,6 +168,10 @@ export class ProgramView implements ProgramHost {
     if (name.length >= UNHASHED_LENGTH) this.entries = asKeyMap(this.entries)
     this.entries.set(name, entry ?? null)
     return entry ?? null
+  }
+
+  sawExpiry(deadline: number): void {
+    this.lastExpiry = Math.max(this.lastExpiry, deadline)
   }
 
   /** Counts an entry towards the limit `keys`. */

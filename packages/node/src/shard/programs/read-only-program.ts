@@ -185,6 +185,7 @@ export class ReadOnlyProgram {
   }
 
   #reply(views: readonly ProgramView[], result: ProgramResult, now: number): void {
+    if (views.some(({ lastExpiry }) => lastExpiry > this.#state.clock)) return this.#callbacks.tick(now)
     const keys: Uint8Array[] = []
     for (const view of views)
       for (const key of view.keys) {

@@ -1,5 +1,5 @@
 // Program support for a shard's replica: writing programs, read-only programs, stored replies, and the garbage collector of collections.
-import { decodeStoredReplyRequest, limits, type ProgramAttempt } from '@quorate/protocol'
+import { decodeStoredReplyRequest, FIELD_EXPIRY_LEVEL, limits, type ProgramAttempt } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
 import { isAbandoned } from '../../base/read-waiter.ts'
@@ -61,6 +61,7 @@ export class ShardPrograms {
       rowBytes: host.settings.rowBytes,
       collectionBytesMax: byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
       clockLeadMs: replica.clockLeadMs(),
+      lacksFieldExpiry: !host.hasLevel(FIELD_EXPIRY_LEVEL),
     })
     const replies = new ReplyTable({
       ...deps,

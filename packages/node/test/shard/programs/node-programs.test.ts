@@ -187,6 +187,21 @@ it('a read-only program sees a key as expired only after the log clock has passe
   expect(await world.wait(Promise.all([get, script]))).toEqual(['v', 'OK'])
 })
 
+it('a read-only program sees a field as expired only after the log clock has passed its deadline', async () => {
+  const world = await ProgramWorld.start()
+  await world.wait(world.native.set('k', 'v'))
+  await world.cluster.run(200)
+  const { appliedIndex } = world.shard
+  let deadline = 0
+  const get = (host) => {
+    host.sawExpiry((deadline ||= host.now))
+    return { reply: 'gone' }
+  }
+  for (const _ of [1, 2]) expect(await world.wait(world.readOnly('k', get))).toBe('gone')
+  // Only the first read needs a tick.
+  expect(world.shard.appliedIndex).toBe(appliedIndex + 1)
+})
+
 it('a blocked program is answered when its key changes, or after a second, and writes nothing', async () => {
   const world = await ProgramWorld.start()
   const { time } = world.cluster

@@ -4,9 +4,8 @@ import type { KeyCommands } from '../../command.ts'
 import { CommandError } from '../../errors.ts'
 import { addIntegers, formatDecimal, parseDecimal } from '../../arithmetic.ts'
 import { MapReply, OK, PairsReply } from '../../reply.ts'
-import { Collection } from '../collection.ts'
 import { type Handler, reading, writing } from '../command.ts'
-import { Dictionary } from '../dictionary.ts'
+import { Hash } from '../hash.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'
 import { type Item, NO_BYTES } from '../../formats/page.ts'
@@ -14,12 +13,11 @@ import { packedDictionary, packedRange, packValue } from './packed-ranges.ts'
 import { fieldsOf, refuse } from './parsing.ts'
 import { parseSample, sample } from './sampling.ts'
 
-const openHash = (host: CollectionHost, key: Buffer = NO_BYTES): Dictionary =>
-  new Dictionary(Collection.open(host, key, 'hash'))
+const openHash = (host: CollectionHost, key: Buffer = NO_BYTES): Hash => Hash.open(host, key)
 
-function setFields(fields: readonly Item[], hash: Dictionary): number {
-  const added = hash.set(fields)
-  hash.collection.save()
+function setFields(fields: readonly Item[], hash: Hash, keepsDeadlines = false): number {
+  const added = hash.set(fields, keepsDeadlines)
+  hash.save()
   return added
 }
 
@@ -31,7 +29,7 @@ const incrementInteger: Handler = ([key, field = NO_BYTES, given = NO_BYTES], ho
     increment,
     old === null ? 0n : (parseLong(old) ?? refuse('ERR hash value is not an integer')),
   )
-  setFields([{ key: field, value: Buffer.from(String(sum)) }], hash)
+  setFields([{ key: field, value: Buffer.from(String(sum)) }], hash, true)
   return sum
 }
 
@@ -54,7 +52,7 @@ const incrementDecimal: Handler = ([key, field = NO_BYTES, given = NO_BYTES], ho
   const old = hash.get(field)
   const value = Buffer.from(formatDecimal(increment + (old === null ? 0n : storedDecimal(old))))
   host.charge(value.length / 8)
-  setFields([{ key: field, value }], hash)
+  setFields([{ key: field, value }], hash, true)
   return value
 }
 
@@ -75,7 +73,7 @@ export const hashCommands: KeyCommands = {
   hdel: writing(2, Infinity, (args, host) => {
     const hash = openHash(host, args[0])
     const deleted = hash.delete(args.slice(1))
-    if (deleted > 0) hash.collection.save()
+    if (deleted > 0 || hash.isPurged) hash.save()
     return deleted
   }),
   hget: reading(2, 2, ([key, field = NO_BYTES], host) => openHash(host, key).get(field)),
@@ -85,23 +83,28 @@ export const hashCommands: KeyCommands = {
   hlen: reading(1, 1, ([key], host) => openHash(host, key).length),
   hkeys: reading(1, 1, ([key], host) => {
     const hash = openHash(host, key)
-    return packedDictionary(host, hash, 'array') ?? hash.names()
+    const packed = hash.mayHaveExpired ? null : packedDictionary(host, hash.stored, 'array')
+    return packed ?? hash.decodeAll(hash.stored.nameOf)
   }),
   hvals: reading(1, 1, ([key], host) => {
-    const { collection, tree } = openHash(host, key)
-    return (
-      packedRange(host, collection, [0, tree.length], 'array', packValue) ??
-      tree.slice(0, tree.length, ({ value }) => value)
-    )
+    const hash = openHash(host, key)
+    const { collection, length } = hash.stored
+    const packed = hash.mayHaveExpired ? null : packedRange(host, collection, [0, length], 'array', packValue)
+    return packed ?? hash.decodeAll(({ value }) => value)
   }),
   hgetall: reading(1, 1, ([key], host) => {
     const hash = openHash(host, key)
-    return packedDictionary(host, hash, 'map') ?? new MapReply(hash.tree.slice(0, hash.length, hash.entryOf))
+    const packed = hash.mayHaveExpired ? null : packedDictionary(host, hash.stored, 'map')
+    return packed ?? new MapReply(hash.decodeAll(hash.stored.entryOf))
   }),
   hrandfield: reading(1, Infinity, ([key, ...options], host) => {
     const { count, hasOption } = parseSample(options, 'WITHVALUES')
-    const { collection, nameOf, entryOf } = openHash(host, key)
-    if (count === null) return sample(collection, 1, nameOf)[0] ?? null
-    return hasOption ? new PairsReply(sample(collection, count, entryOf)) : sample(collection, count, nameOf)
+    const hash = openHash(host, key)
+    const { collection, nameOf, entryOf } = hash.stored
+    const expired = hash.expiredRanks()
+    if (count === null) return sample(collection, 1, nameOf, expired)[0] ?? null
+    return hasOption
+      ? new PairsReply(sample(collection, count, entryOf, expired))
+      : sample(collection, count, nameOf, expired)
   }),
 }

@@ -28,8 +28,11 @@ export function parseSample(
 }
 
 /** Draws up to `count` distinct ranks, or exactly `-count` ranks that may repeat. */
-export function drawRanks(collection: Collection, count: number): number[] {
-  const { length } = collection.tree
+export function drawRanks(
+  collection: Collection,
+  count: number,
+  length: number = collection.tree.length,
+): number[] {
   if (length === 0) return []
   collection.charge(Math.abs(Math.min(count, length)) * DRAW_WORK)
   collection.reserveMembers(Math.abs(Math.min(count, length)))
@@ -44,12 +47,26 @@ export function drawRanks(collection: Collection, count: number): number[] {
   return [...ranks]
 }
 
+/** `skipped` are the ascending ranks of members that must not be drawn. */
 export function sample<Member>(
   collection: Collection,
   count: number,
   decode: (cursor: ItemCursor) => Member,
+  skipped: readonly number[] = [],
 ): Member[] {
   const { tree } = collection
-  if (count >= tree.length) return tree.slice(0, tree.length, decode)
-  return readAll(drawRanks(collection, count), (rank) => tree.at(rank, decode))
+  if (count >= tree.length && skipped.length === 0) return tree.slice(0, tree.length, decode)
+  const ranks = drawRanks(collection, count, tree.length - skipped.length)
+  return readAll(ranks, (rank) => tree.at(rank + skippedBefore(rank, skipped), decode))
+}
+
+/** `rank` counts only the members that are not skipped. */
+function skippedBefore(rank: number, skipped: readonly number[]): number {
+  let [low, high] = [0, skipped.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((skipped[middle] ?? 0) - middle <= rank) low = middle + 1
+    else high = middle
+  }
+  return low
 }

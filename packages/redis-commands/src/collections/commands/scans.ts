@@ -6,6 +6,7 @@ import type { Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import { type Handler, reading } from '../command.ts'
 import { Dictionary } from '../dictionary.ts'
+import { Hash } from '../hash.ts'
 import { formatScore } from '../score.ts'
 import { SortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
@@ -93,7 +94,9 @@ const scan =
     const { count, pattern, hasValues } = parseOptions(options, type === 'hash')
     const fitting = Math.min(count, COUNT_MAX, Math.ceil(REPLY_BYTES_TARGET / collection.memberBytes))
     const { members, next } = scanStep(collection, Number(cursor), fitting)
-    const found = pattern === null ? members : matching(collection, members, pattern)
+    const live =
+      type === 'hash' ? new Hash(host, collection).withoutExpired(members, ([name]) => name) : members
+    const found = pattern === null ? live : matching(collection, live, pattern)
     return [String(next), hasValues ? (found.flat() as Reply[]) : found.map(([name]) => name)]
   }
 

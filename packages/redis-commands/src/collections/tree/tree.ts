@@ -16,7 +16,7 @@ export interface RankedValue {
 
 export const SORT_WORK = 0.6
 const VISIT_WORK = 0.03
-const DECODE_WORK = 0.3
+export const DECODE_WORK = 0.3
 const EDIT_WORK = 0.4
 /** The least work of reading an item and inserting it into another tree. */
 export const COPY_WORK: number = DECODE_WORK + EDIT_WORK

@@ -158,6 +158,7 @@ export class LargeProgram {
       seed: Math.floor(host.draw() * Number.MAX_SAFE_INTEGER),
       limits: large.limits,
       collectionBytesMax: settings().collectionBytesMax,
+      lacksFieldExpiry: settings().lacksFieldExpiry === true,
       mayUseAllKeys: caller.mayUseAllKeys === true,
       entryClass,
       pageBytes,

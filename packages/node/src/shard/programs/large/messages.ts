@@ -31,6 +31,7 @@ export interface LargeJob extends Pick<
   readonly seed: number
   readonly limits: LargeProgramLimits
   readonly collectionBytesMax: number
+  readonly lacksFieldExpiry: boolean
   /** If true, the worker need not ask for the caller's rights. */
   readonly mayUseAllKeys: boolean
   readonly entryClass: EntryClass | undefined

@@ -72,6 +72,7 @@ export class JobRun {
         rowBytes,
         collectionBytesMax,
         clockLeadMs,
+        lacksFieldExpiry: job.lacksFieldExpiry,
       },
       large: { limits, entryClass: job.entryClass, listKeys: (prefix) => this.#shard.listKeys(prefix) },
     }

@@ -44,6 +44,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   queues: { weight: 30, flagSets: programs },
   'consumer-groups': { weight: 10, flagSets: programs },
   'evicting-database': { weight: 10, flagSets: programs },
+  'field-expiry': { weight: 10, flagSets: programs },
   'kept-entries': { weight: 4, flagSets: dense.map((flags) => [...flags, '--cache']) },
   'long-strings': { weight: 4, flagSets: [...programs, ...upgrades] },
   contention: {

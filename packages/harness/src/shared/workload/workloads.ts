@@ -17,6 +17,7 @@ import { longKeys } from './long-keys.ts'
 import { longStrings } from './long-strings.ts'
 import { overload } from './overload.ts'
 import { evictingDatabase } from './evicting-database.ts'
+import { fieldExpiry } from './field-expiry.ts'
 import { queues } from './queues.ts'
 import { readers } from './readers.ts'
 import { removals } from './removals.ts'
@@ -87,6 +88,7 @@ export const workloads: readonly Workload[] = [
   queues,
   consumerGroups,
   evictingDatabase,
+  fieldExpiry,
   longStrings,
   contention,
   storedReplies,

@@ -170,6 +170,7 @@ const names = workloads
         'scripts',
         'queues',
         'evicting-database',
+        'field-expiry',
         'kept-entries',
         'consumer-groups',
         'long-strings',

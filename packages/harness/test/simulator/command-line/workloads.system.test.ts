@@ -105,6 +105,13 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
   ],
   'scripts and streams': [
     {
+      seed: 1,
+      workload: 'field-expiry',
+      seconds: 3,
+      ...moving,
+      counts: ['expiring fields written', 'slotsMoved'],
+    },
+    {
       seed: 3,
       workload: 'scripts,queues',
       seconds: 3,

@@ -191,7 +191,12 @@ export type * from './pubsub/port-link.ts'
 // Fair queuing: the interface that a node offers to the Redis port.
 export * from './fairness/client-work.ts'
 export * from './fairness/command-flow.ts'
-export { formatKeyspaceEvents, keyspaceEvents, parseKeyspaceEvents } from './pubsub/keyspace-events.ts'
+export {
+  formatKeyspaceEvents,
+  type KeyspaceEventClass,
+  keyspaceEvents,
+  parseKeyspaceEvents,
+} from './pubsub/keyspace-events.ts'
 
 // The shard map: which group has a slot, and which nodes host a group.
 export type * from './map/shard-map.ts'

@@ -1,6 +1,6 @@
 // What a draft knows of each key, and what it keeps to undo a command.
-import type { EntryClass, Value } from '@quorate/protocol'
-import type { DraftEntry } from './draft-entry.ts'
+import { type EntryClass, isFlushedWith, type Value } from '@quorate/protocol'
+import { type DraftEntry, sampleOf } from './draft-entry.ts'
 import type { ListedAccess } from './listed-access.ts'
 
 export interface Row {
@@ -45,6 +45,10 @@ export const newRow = (key: Buffer, name: string, program: number): Row => ({
   savedIn: null,
 })
 
+/** Returns true if a flush of the database with the prefix `flushed` removes this entry of the row. */
+export const isFlushed = ({ key }: Row, entry: DraftEntry | null, flushed: Buffer | null): boolean =>
+  flushed !== null && entry !== null && isFlushedWith(flushed, key, sampleOf(entry.value))
+
 /** The state of a row before its first change under a savepoint. */
 type SavedRow = { readonly row: Row } & Readonly<Pick<Row, 'written' | 'savedIn'>>
 
@@ -54,6 +58,7 @@ export interface Savepoint {
   readonly changed: number
   readonly messages: number
   readonly messageBytes: number
+  readonly events: number
   readonly removesFirst: boolean | null
   readonly flushed: Buffer | null
 }

@@ -8,7 +8,6 @@ import {
   type Effect,
   type EntryClass,
   isCollectionKey,
-  isFlushedWith,
   limits,
   pinnedDatabaseOf,
   programLimits,
@@ -18,7 +17,8 @@ import {
   UNHASHED_LENGTH,
 } from '@quorate/protocol'
 import { continueRow, effectsOf, inheritClass } from './draft-effects.ts'
-import { type DraftEntry, draftEntry, editedSizeOf, sampleOf, sizeOf } from './draft-entry.ts'
+import { type DraftEntry, draftEntry, editedSizeOf, sizeOf } from './draft-entry.ts'
+import { DraftEvents } from './draft-events.ts'
 import {
   checkLargeWrites,
   checkUsedKeys,
@@ -30,7 +30,7 @@ import { CommandError, CrossSlotError, keyNotAllowed, notAllowed, wrongKeyLength
 import type { ProgramHost } from './host.ts'
 import { type ListedAccess, withAccess } from './listed-access.ts'
 import type { KeyListing } from './key-listing.ts'
-import { type Attempt, newRow, type Row, type Savepoint } from './draft-rows.ts'
+import { type Attempt, isFlushed, newRow, type Row, type Savepoint } from './draft-rows.ts'
 import { RecentRows } from './recent-rows.ts'
 import { storedEntryOf, visible } from './visible-entry.ts'
 import { exceedsMainThreadBudget } from './work-limit.ts'
@@ -51,6 +51,8 @@ const WRITTEN_BYTES_PER_WORK = 2_048
 
 export class Draft {
   readonly messages: ChannelMessage[] = []
+  /** Null while keyspace notifications are off. */
+  readonly events: DraftEvents | null
   /** True once a message has had receivers, even if it was rolled back. */
   hasReceivers = false
   /** The number of key accesses so far, including those that were rolled back. */
@@ -101,6 +103,7 @@ export class Draft {
   constructor(host: ProgramHost, budget: WorkBudget) {
     this.#host = host
     this.#budget = budget
+    this.events = (host.enabledEvents ?? 0) === 0 ? null : new DraftEvents(host)
   }
 
   get removesFirst(): boolean {
@@ -198,6 +201,7 @@ export class Draft {
   /** In a pinned database, the entry is always pinned. `isCounted` gives the change the notification of `INCR`. */
   put(key: Buffer, { value, expiresAt, pinned, isNewLock }: DraftEntry, isCounted = false): void {
     const row = this.#userRow(key, 'write')
+    this.events?.addIfNew(row, this.#flushed)
     if (isCounted) row.counted = value
     this.hasNewLock ||= isNewLock === true
     if (this.#isInScript) row.entryClass = 'keptIfSmall'
@@ -248,7 +252,7 @@ export class Draft {
     this.#budget.charge(this.#changed.length * ACCESS_WORK)
     this.#removesFirst ??= true
     this.#flushed = prefix
-    for (const row of this.#changed) if (this.#isFlushed(row, row.written ?? null)) this.#write(row, null)
+    for (const row of this.#changed) if (isFlushed(row, row.written ?? null, prefix)) this.#write(row, null)
   }
 
   /** Reads a collection's page or owner record. The caller has checked the rights at the collection's own key. */
@@ -307,6 +311,7 @@ export class Draft {
       changed: this.#changed.length,
       messages: this.messages.length,
       messageBytes: this.#messageBytes,
+      events: this.events?.length ?? 0,
       removesFirst: this.#removesFirst,
       flushed: this.#flushed,
     })
@@ -329,6 +334,7 @@ export class Draft {
     this.#changed.length = savepoint.changed
     this.messages.length = savepoint.messages
     this.#messageBytes = savepoint.messageBytes
+    this.events?.truncate(savepoint.events)
     this.#removesFirst = savepoint.removesFirst
     this.#flushed = savepoint.flushed
   }
@@ -424,13 +430,7 @@ export class Draft {
   #current(row: Row): DraftEntry | null {
     const entry = row.written === undefined ? this.#stored(row) : row.written
     inheritClass(row)
-    return row.written === undefined && this.#isFlushed(row, entry) ? null : entry
-  }
-
-  #isFlushed({ key }: Row, entry: DraftEntry | null): boolean {
-    return (
-      this.#flushed !== null && entry !== null && isFlushedWith(this.#flushed, key, sampleOf(entry.value))
-    )
+    return row.written === undefined && isFlushed(row, entry, this.#flushed) ? null : entry
   }
 
   #stored(row: Row): DraftEntry | null {

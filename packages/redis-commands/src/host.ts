@@ -7,6 +7,7 @@ import type {
   ProgramEntry,
   ScannedKey,
 } from '@quorate/protocol'
+import type { EventName } from './event-names.ts'
 import type { ListedAccess } from './listed-access.ts'
 
 export interface ProgramHost {
@@ -31,6 +32,8 @@ export interface ProgramHost {
   readonly rowBytes?: number
   /** True while `quorate hot` wants the keys of the hits, misses and writes. */
   readonly listsKeys?: boolean
+  /** The mask of the `keyspaceEvents` that the leader publishes, or 0 while notifications are off. It stands still during a run. */
+  readonly enabledEvents?: number
   /**
    * Returns a live entry of the slot, which may be a placeholder. The host may guess null, and run the program again if that was wrong,
    * so a run must have no side effects. `name` is the key in Latin-1, if the caller has it. Unless `touches` is false, the read
@@ -89,10 +92,26 @@ export interface Lookups {
 
 export const NO_LOOKUPS: Lookups = { hits: 0, misses: 0 }
 
+export interface KeyEvent {
+  readonly event: EventName
+  /** The stored key in Latin-1. A buffer would keep the program's body in memory, and a worker would clone all of that body. */
+  readonly name: string
+}
+
+/** The enabled keyspace events of a program's commands. */
+export interface ProgramEvents {
+  /** In the order in which Redis sends them. */
+  readonly list: readonly KeyEvent[]
+  /** The memory that the list takes. */
+  readonly bytes: number
+}
+
 export interface ProgramOutcome<Reply = Uint8Array> {
   readonly reply: Reply
   /** At most one for each key, in the order of the first writes. */
   readonly effects: readonly Effect[]
+  /** Undefined if notifications are off or the events were too many. The leader then derives events from the effects. */
+  readonly events?: ProgramEvents | undefined
   /** True if the first write removed something. Such a program may exceed the quota of a pinned database. */
   readonly removesFirst: boolean
   /** A deterministic estimate, in microseconds. */

@@ -50,6 +50,7 @@ export class MemoryHost implements ProgramHost {
   receivers: ProgramHost['receivers'] = () => 0
   large: LargeProgramHost | null = null
   waits: RowWaits | null = null
+  enabledEvents = 0
   #version = 0
   #random = 1
 

@@ -36,7 +36,7 @@ it('a keyspace notification for a pinned database names the database, and the ke
   expect(message).toEqual(['__keyevent@0__:set', 'a'])
 })
 
-it('in a pinned database, the last command that changed a value decides between `incrby` and `set`', async () => {
+it('in a pinned database, each command of a transaction or script has its own event', async () => {
   const subscriber = queues.duplicate()
   onTestFinished(() => subscriber.disconnect())
   const events: string[] = []
@@ -47,7 +47,9 @@ it('in a pinned database, the last command that changed a value decides between 
   await queues.multi().decrby('n', 2).expire('n', 99).exec()
   await queues.multi().incr('n').set('n', 7).exec()
   await queues.eval("return server.call('incrby', KEYS[1], 5)", 1, 'n')
-  await expect.poll(() => events, { timeout: 20_000 }).toEqual(['incrby', 'incrby', 'set', 'incrby'])
+  await expect
+    .poll(() => events, { timeout: 20_000 })
+    .toEqual(['incrby', 'incrby', 'incrby', 'set', 'incrby'])
 })
 
 it('GET, INCR, DEL and other basic commands treat a key that holds a collection as Redis does', async () => {

@@ -1,4 +1,4 @@
-// Turns the change of an entry into Redis's keyspace notifications.
+// Turns the events of keys into Redis's keyspace notifications, and derives events for the changes that have none of their own.
 import {
   type ChannelMessage,
   databaseOfKey,
@@ -10,30 +10,19 @@ import {
   splitKey,
   TOPIC_BYTES_MAX,
 } from '@quorate/protocol'
+import { type EventName, isEventEnabled } from '@quorate/redis-commands'
 import type { EntryChange } from '@quorate/state-machine'
 
-/** Maps each event to the configuration bit that enables it. */
-const classes = {
-  new: keyspaceEvents.new,
-  set: keyspaceEvents.string,
-  incrby: keyspaceEvents.string,
-  expire: keyspaceEvents.generic,
-  persist: keyspaceEvents.generic,
-  del: keyspaceEvents.generic,
-  expired: keyspaceEvents.expired,
-  evicted: keyspaceEvents.evicted,
-}
-type KeyEvent = keyof typeof classes
+/** A write may replace an expired entry before a sweep has removed it. `clock` is the log time of the change. */
+export const hadExpired = ({ before, deadlineBefore }: EntryChange, clock: number): boolean =>
+  before === 'value' && deadlineBefore !== 0 && deadlineBefore <= clock
 
-/** `clock` is the log time of the change. A fill placeholder is treated as a missing key. */
-function eventsOf(
-  { kind, value, before, after, deadline, deadlineBefore }: EntryChange,
-  clock: number,
-): KeyEvent[] {
-  // A write may replace an expired entry before a sweep has removed it.
-  const hasExpired = before === 'value' && deadlineBefore !== 0 && deadlineBefore <= clock
+/** A fill placeholder is treated as a missing key. */
+export function derivedEventsOf(change: EntryChange, clock: number): EventName[] {
+  const { kind, value, before, after, deadline, deadlineBefore } = change
+  const hasExpired = hadExpired(change, clock)
   const wasThere = before === 'value' && !hasExpired
-  const events: KeyEvent[] = hasExpired ? ['expired'] : []
+  const events: EventName[] = hasExpired ? ['expired'] : []
   if (after !== 'value') return wasThere ? [kind === 'evicted' ? kind : 'del'] : events
   if (kind === 'redated') return [deadline === 0 ? 'persist' : 'expire']
   if (!wasThere) events.push('new')
@@ -45,13 +34,17 @@ function eventsOf(
 }
 
 /**
- * Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with the change. A channel has the
+ * Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with `stored`. A channel has the
  * number that clients select, and each port picks the messages of its own databases.
  */
-export function notificationsOf(change: EntryChange, clock: number, wanted: number): ChannelMessage[] {
-  const events = eventsOf(change, clock).filter((event) => (wanted & classes[event]) !== 0)
+export function notificationsOf(
+  stored: Uint8Array,
+  all: readonly EventName[],
+  wanted: number,
+): ChannelMessage[] {
+  const events = all.filter((event) => isEventEnabled(event, wanted))
   if (events.length === 0) return []
-  const key = Buffer.from(change.key)
+  const key = Buffer.from(stored)
   const { name } = splitKey(key)
   const pinned = pinnedDatabaseOf(key)
   const number = pinned === undefined ? Math.max(0, databaseOfKey(key)) : pinnedDatabases.indexOf(pinned)

@@ -129,7 +129,7 @@ export class Shard implements ReplicaBehaviour {
     this.#eviction = new ShardEviction(deps, () => this.#admission.pendingBytes)
     this.#admission = new WriteAdmission({ ...deps, lockCount: () => this.locks.count }, this.#eviction)
     const [admission, eviction, fetches] = [this.#admission, this.#eviction, this.#fetches]
-    const reportsChanges = (): boolean => this.wantsChanges
+    const reportsChanges = (): boolean => this.watch.wantsChanges || moving.dirtyKeys.isTracking
     this.#programs = new ShardPrograms({
       ...parts,
       executor,
@@ -138,6 +138,7 @@ export class Shard implements ReplicaBehaviour {
       eviction,
       moving,
       fetches,
+      notifier: this.#notifier,
       reportsChanges,
     })
     const hasGarbage = (slot: number): boolean => this.#programs.pinnedGarbageBytes(slot) > 0
@@ -405,7 +406,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   get wantsChanges(): boolean {
-    return this.#notifier.wantsChanges || this.watch.wantsChanges || this.moving.dirtyKeys.isTracking
+    return this.#notifier.enabledEvents !== 0 || this.watch.wantsChanges || this.moving.dirtyKeys.isTracking
   }
 
   applied(entry: LogEntry): void {

@@ -6,7 +6,6 @@ import {
   LEVEL,
   type PeerFrame,
   type ChannelMessage,
-  parseKeyspaceEvents,
   type BusMessage,
 } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
@@ -18,7 +17,7 @@ import { mayList, mayReceive, maySubscribe } from '../../src/access/channel-righ
 import { keptBytes } from '../support/kept-bytes.ts'
 import { BusStream } from '../../src/pubsub/bus-stream.ts'
 import { SkippedChannels } from '../../src/pubsub/skipped-channels.ts'
-import { notificationsOf } from '../../src/shard/notifications.ts'
+import { derivedEventsOf } from '../../src/shard/notifications.ts'
 import { OverloadCounts } from '../../src/base/overloads.ts'
 
 const messageOf = (bytes: number): ChannelMessage => ({
@@ -301,8 +300,7 @@ test('the write of a large string is reported as "set", although its head looks 
     deadline: 0,
     deadlineBefore: 0,
   }
-  const messages = notificationsOf(change as EntryChange, 100, parseKeyspaceEvents('KA') ?? 0)
-  expect(messages.map(({ payload }) => String(payload))).toEqual(['set'])
+  expect(derivedEventsOf(change as EntryChange, 100)).toEqual(['set'])
 })
 
 test.each<[Partial<EntryChange>, string]>([
@@ -323,12 +321,7 @@ test.each<[Partial<EntryChange>, string]>([
     deadline: 0,
     deadlineBefore: 0,
   }
-  const messages = notificationsOf(
-    { ...plain, ...facts } as EntryChange,
-    100,
-    parseKeyspaceEvents('KAn') ?? 0,
-  )
-  expect(messages.map(({ payload }) => String(payload)).join(' ')).toBe(events)
+  expect(derivedEventsOf({ ...plain, ...facts } as EntryChange, 100).join(' ')).toBe(events)
 })
 
 test('a token may list the keyspace channels of its keys in every database', () => {

@@ -1,4 +1,5 @@
 // Represents the Redis setting `notify-keyspace-events` as a bit mask.
+import type { CollectionType } from '../values/collection.ts'
 
 /** The flag letters, in the order in which Redis prints them. A letter's index is its bit number. */
 const LETTERS = 'g$lshzxetdnKEm'
@@ -8,14 +9,19 @@ const ALL = bitOf('n') - 1
 
 export const KEYSPACE_EVENTS_MAX: number = 2 ** LETTERS.length - 1
 
-/** The flags that Quorate implements. The other letters are accepted, but their events never occur. */
-export const keyspaceEvents: Readonly<
-  Record<'keyspace' | 'keyevent' | 'generic' | 'string' | 'expired' | 'evicted' | 'new', number>
-> = {
+export type KeyspaceEventClass = 'generic' | 'string' | CollectionType | 'expired' | 'evicted' | 'new'
+
+/** The flags that Quorate implements. `d` and `m` are accepted, but their events never occur. */
+export const keyspaceEvents: Readonly<Record<'keyspace' | 'keyevent' | KeyspaceEventClass, number>> = {
   keyspace: bitOf('K'),
   keyevent: bitOf('E'),
   generic: bitOf('g'),
   string: bitOf('$'),
+  list: bitOf('l'),
+  set: bitOf('s'),
+  hash: bitOf('h'),
+  zset: bitOf('z'),
+  stream: bitOf('t'),
   expired: bitOf('x'),
   evicted: bitOf('e'),
   new: bitOf('n'),

@@ -3,6 +3,7 @@ import { type LargeProgramLimits, limits, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
+import type { EventName } from '../event-names.ts'
 import { isUnderLockPrefix } from '../lock-prefixes.ts'
 import { bufferOf } from '../values.ts'
 import { type Head, HeadValue } from '../formats/head.ts'
@@ -32,6 +33,8 @@ export class CollectionHost {
   #membersHeld = 0
   /** The collections that the command has read, and whose pin is not what today's lock prefixes would give them. */
   #exceptions: Buffer[] | undefined
+  /** The key that the command has deleted, until `notify` announces that. A command deletes at most one key. */
+  #deleted: Buffer | null = null
 
   constructor(context: CommandContext) {
     this.now = context.host.now
@@ -136,8 +139,25 @@ export class CollectionHost {
   writeHead(key: Buffer, value: HeadValue | null, keepsDeadline: boolean): void {
     const { draft } = this.#context
     const expiresAt = keepsDeadline ? (draft.get(key)?.expiresAt ?? 0) : 0
-    if (value === null) draft.delete(key)
-    else draft.put(key, draftEntry(value, expiresAt, this.#isPinned(key)))
+    if (value !== null) draft.put(key, draftEntry(value, expiresAt, this.#isPinned(key)))
+    else if (draft.delete(key)) this.#deleted = key
+  }
+
+  /** Announces keyspace events of a collection, followed by `del` if the command has emptied it. Call this after the collection's `save`. */
+  notify(name: Buffer | undefined, ...events: readonly EventName[]): void {
+    const { draft } = this.#context
+    if (draft.events === null || name === undefined) return
+    const key = this.keyOf(name)
+    for (const event of events) draft.events.add(event, key)
+    if (this.#deleted?.equals(key) !== true) return
+    draft.events.add('del', key)
+    this.#deleted = null
+  }
+
+  /** Works like `notify` for a command that replaces a key by its result. An empty result only deletes the key. */
+  notifyStored(name: Buffer, event: EventName, length: number): void {
+    if (length > 0) this.notify(name, event)
+    else this.notify(name)
   }
 
   /** Called for a write with NX, which often takes a lock. */

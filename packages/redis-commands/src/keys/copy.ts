@@ -46,6 +46,14 @@ function pageBytesOf({ value }: DraftEntry): number {
   return plain.type === 'bytes' ? pageBytesAt(plain.bytes) : 0
 }
 
+/** Redis deletes the target before it writes it, so even a target that exists is `new`. */
+function discardTarget(context: CommandContext, target: Buffer): void {
+  const { draft } = context
+  discardPages(context, target)
+  if (draft.events?.wants('new') === true && draft.get(target, 'write') !== null)
+    draft.events.add('new', target)
+}
+
 function rename(
   [from = EMPTY_BUFFER, to = EMPTY_BUFFER]: readonly Buffer[],
   context: CommandContext,
@@ -57,10 +65,12 @@ function rename(
   if (entry === null) throw new CommandError('ERR no such key')
   if (keepsTarget && draft.get(target) !== null) return 0
   if (!source.equals(target)) {
-    discardPages(context, target)
+    discardTarget(context, target)
     move(context, source, target, entry)
     draft.setClass(target, draft.classOf(source))
     draft.delete(source)
+    draft.events?.add('rename_from', source)
+    draft.events?.add('rename_to', target)
   }
   return keepsTarget ? 1 : OK
 }
@@ -90,8 +100,9 @@ function copy(args: readonly Buffer[], context: CommandContext): Reply {
   if (source.equals(target)) throw new CommandError('ERR source and destination objects are the same')
   const entry = draft.get(source)
   if (entry === null || (!replaces && draft.get(target) !== null)) return 0
-  discardPages(context, target)
+  discardTarget(context, target)
   copyValue(context, source, target, entry)
+  draft.events?.add('copy_to', target)
   return 1
 }
 

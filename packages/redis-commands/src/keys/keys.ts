@@ -6,6 +6,7 @@ import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '.
 import { sampleOf } from '../draft-entry.ts'
 import { CommandError } from '../errors.ts'
 import { wallTimeOf } from '../host.ts'
+import { deleteKey, expireKey } from '../key-removal.ts'
 import { type Reply, StatusReply } from '../reply.ts'
 import { ttlOf, type Unit } from '../ttl.ts'
 
@@ -16,7 +17,7 @@ const del: KeyCommand = {
     names.filter((name) => {
       const key = keyOf(context, name)
       discardPages(context, key)
-      return context.draft.delete(key)
+      return deleteKey(context.draft, key)
     }).length,
 }
 
@@ -58,7 +59,7 @@ const expireCommand = (unit: Unit, command: string): KeyCommand => ({
     const options = parseExpireOptions(rest)
     const ttl = ttlOf(unit, time, wallTimeOf(host), command)
     const key = keyOf(context, name)
-    if (options.size === 0) return Number(draft.expire(key, ttl))
+    if (options.size === 0) return Number(expireKey(draft, key, ttl))
     const entry = draft.get(key)
     if (entry === null) return 0
     const before = entry.expiresAt === 0 ? Infinity : entry.expiresAt - host.now
@@ -66,7 +67,7 @@ const expireCommand = (unit: Unit, command: string): KeyCommand => ({
       options.has(before === Infinity ? 'XX' : 'NX') ||
       (options.has('GT') && ttl <= before) ||
       (options.has('LT') && ttl >= before)
-    return Number(!isRefused && draft.expire(key, ttl))
+    return Number(!isRefused && expireKey(draft, key, ttl))
   },
 })
 
@@ -84,7 +85,7 @@ const ttlCommand = (convert: (expiresAt: number, host: CommandContext['host']) =
 
 function persist([name = EMPTY_BUFFER]: readonly Buffer[], context: CommandContext): Reply {
   const key = keyOf(context, name)
-  return Number((context.draft.get(key)?.expiresAt ?? 0) > 0 && context.draft.expire(key, null))
+  return Number((context.draft.get(key)?.expiresAt ?? 0) > 0 && expireKey(context.draft, key, null))
 }
 
 export const genericCommands: KeyCommands = {

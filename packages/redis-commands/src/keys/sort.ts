@@ -221,6 +221,7 @@ const sort =
         values.map((value) => ({ key: EMPTY_BUFFER, value: value ?? EMPTY_BUFFER })),
       )
       list.save()
+      host.notifyStored(options.destination, 'sortstore', values.length)
       return values.length
     })
 

@@ -3,7 +3,9 @@
 import type { CollectionType } from '@quorate/protocol'
 import assert from 'node:assert/strict'
 import type { CommandContext } from '../command.ts'
+import type { DraftEvents } from '../draft-events.ts'
 import { CommandError } from '../errors.ts'
+import type { EventName } from '../event-names.ts'
 import { compareBytes } from '../formats/byte-ranges.ts'
 import { NO_BYTES } from '../formats/page.ts'
 import type { ProgramCommand } from './body.ts'
@@ -11,7 +13,7 @@ import type { Reply } from '../reply.ts'
 import { commandNameOf } from '../table.ts'
 import { argumentBytesOf } from '../work-limit.ts'
 import { Collection } from '../collections/collection.ts'
-import { pushTo } from '../collections/commands/lists.ts'
+import { pushEvents, pushTo } from '../collections/commands/lists.ts'
 import { fieldsOf } from '../collections/commands/parsing.ts'
 import { add as addToSet } from '../collections/commands/sets.ts'
 import { parseAdd } from '../collections/commands/sorted-sets.ts'
@@ -36,6 +38,7 @@ const FIRST_LETTER = 0x41
 
 interface Addition {
   readonly type: CollectionType
+  readonly event: EventName
   readonly argumentsPerMember: number
   /** `args` are the key and the members. Returns true if the command would save the collection. */
   readonly add: (collection: Collection, args: readonly Buffer[], onAdded?: OnAdded) => boolean
@@ -43,6 +46,7 @@ interface Addition {
 
 const push = (side: 'LEFT' | 'RIGHT'): Addition => ({
   type: 'list',
+  event: pushEvents[side],
   argumentsPerMember: 1,
   add(list, args) {
     pushTo(list, side, args.slice(1))
@@ -54,17 +58,20 @@ const additions: ReadonlyMap<string, Addition> = new Map(
   Object.entries<Addition>({
     zadd: {
       type: 'zset',
+      event: 'zadd',
       argumentsPerMember: 2,
       add: (set, args, onAdded) =>
         new SortedSet(set).set(parseAdd(args, []).members, undefined, onAdded).changed > 0,
     },
     sadd: {
       type: 'set',
+      event: 'sadd',
       argumentsPerMember: 1,
       add: (set, args, onAdded) => addToSet(new Dictionary(set), args.slice(1), onAdded) > 0,
     },
     hset: {
       type: 'hash',
+      event: 'hset',
       argumentsPerMember: 2,
       add(hash, args, onAdded) {
         // After this error the commands run singly, so no client sees it.
@@ -80,11 +87,17 @@ const additions: ReadonlyMap<string, Addition> = new Map(
 )
 
 /** Returns how many commands, beginning at `from`, can share one pass. Fewer than two means that none can. */
-export function sharedAdditions(commands: readonly ProgramCommand[], from: number): number {
+export function sharedAdditions(
+  commands: readonly ProgramCommand[],
+  from: number,
+  events: DraftEvents | null,
+): number {
   const first = commands[from]
   if (first === undefined || !hasSameTarget(first, commands[from + 1])) return 0
   const addition = additions.get(commandNameOf(first.argv))
   if (addition === undefined) return 0
+  // A pass does not tell which commands have changed a score, and only those have an event.
+  if (addition.type === 'zset' && events?.wants(addition.event) === true) return 0
   let members = 0
   let bytes = 0
   for (let at = from; ; at += 1) {
@@ -118,6 +131,9 @@ export function addInOnePass(commands: readonly ProgramCommand[], context: Comma
       commands,
     )
     if (isChanged) collection.save()
+    if (context.draft.events !== null)
+      for (const added of replies)
+        if (added > 0 || addition.type === 'hash') host.notify(name, addition.event)
     return replies
   })
 }

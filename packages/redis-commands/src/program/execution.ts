@@ -134,10 +134,11 @@ export class ProgramExecution {
 
   *run(): Generator<void, ProgramOutcome<ProgramReply>> {
     const reply = yield* this.runCommands()
-    const { effects, removesFirst, lookups } = this.changes()
+    const { effects, events, removesFirst, lookups } = this.changes()
     const outcome = {
       reply,
       effects,
+      events,
       removesFirst,
       work: this.work,
       isComplete: this.isComplete(reply),
@@ -148,7 +149,7 @@ export class ProgramExecution {
     return blocks ? { ...outcome, blocks } : outcome
   }
 
-  /** Unless the reply is `ran`, the program adds neither effects nor lookups to `changes`. */
+  /** Unless the reply is `ran`, the program adds no effects, events or lookups to `changes`. */
   *runCommands(): Generator<void, ProgramReply> {
     if (this.#isAtLeader) for (const [sha, source] of this.#sources ?? []) this.#deps.scripts.add(sha, source)
     const draft = this.#draft
@@ -178,10 +179,11 @@ export class ProgramExecution {
   }
 
   /** Returns what the draft holds, which in a lane includes the earlier programs. */
-  changes(): Pick<ProgramOutcome, 'effects' | 'removesFirst'> & { readonly lookups: Lookups } {
+  changes(): Pick<ProgramOutcome, 'effects' | 'events' | 'removesFirst'> & { readonly lookups: Lookups } {
     const { hits, misses, lastAccess, removesFirst } = this.#draft
     const lookups = hits + misses === 0 && lastAccess === null ? NO_LOOKUPS : { hits, misses, lastAccess }
-    return { effects: this.#isVoid ? [] : this.#draft.effects(), removesFirst, lookups }
+    const events = this.#isVoid ? undefined : this.#draft.events?.all
+    return { effects: this.#isVoid ? [] : this.#draft.effects(), events, removesFirst, lookups }
   }
 
   /** The state could change during a yield, so the leader gives up a read-only program at its first one. */
@@ -256,7 +258,7 @@ export class ProgramExecution {
   #addTogether({ database }: ProgramCommand): boolean {
     const { commands } = this.#body
     const from = this.#replies.length
-    const count = this.#mayJoinAdditions ? sharedAdditions(commands, from) : 0
+    const count = this.#mayJoinAdditions ? sharedAdditions(commands, from, this.#draft.events) : 0
     if (count < 2) return false
     const additions = commands.slice(from, from + count)
     const { spent } = this.#budget

@@ -29,6 +29,7 @@ export class ProgramRunner {
       const {
         reply,
         effects,
+        events,
         removesFirst,
         work,
         blocks,
@@ -38,6 +39,7 @@ export class ProgramRunner {
       const outcome = {
         reply: encodeProgramReply(reply),
         effects,
+        events,
         removesFirst,
         work: work + bodyWork,
         isComplete,
@@ -61,7 +63,10 @@ export class ProgramRunner {
   *runLane(bodyAt: BodyAt, sharing: LaneSharing, host: ProgramHost): Generator<void, LaneOutcome | number> {
     const lane = new ProgramLane(this.#deps, bodyAt, host)
     try {
-      return yield* lane.run(sharing)
+      const outcome = yield* lane.run(sharing)
+      // A program with too many events must not cost the others theirs.
+      const hasLostEvents = (host.enabledEvents ?? 0) !== 0 && outcome.events === undefined
+      return hasLostEvents && outcome.results.length > 1 ? lane.work : outcome
     } catch {
       return lane.work
     }

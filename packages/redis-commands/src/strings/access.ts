@@ -13,6 +13,7 @@ import { EMPTY_BUFFER } from '../arguments.ts'
 import type { CommandContext } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, taggedEntry, valueTooLarge, wrongType } from '../errors.ts'
+import type { EventName } from '../event-names.ts'
 import { bufferOf, headerBytesOf, isBinary, plainStringOf, redisStringOf, storedValueOf } from '../values.ts'
 import { ChunkedBytes } from '../formats/chunked-bytes.ts'
 import { EditedValue } from '../formats/edited-value.ts'
@@ -127,6 +128,7 @@ function checkedValueOf(text: Buffer): Value {
   return storedValueOf(text)
 }
 
+/** Writes the string as SET does, with its events. */
 export function writeString(
   context: CommandContext,
   key: Buffer,
@@ -135,10 +137,13 @@ export function writeString(
   isLock = false,
 ): void {
   writeValue(context, key, draftEntry(checkedValueOf(text), expiresAt, isLock, isLock))
+  context.draft.events?.add('set', key)
+  if (expiresAt !== 0) context.draft.events?.add('expire', key)
 }
 
 /** Keeps the deadline and the pin of an existing entry. */
-export function replaceString(context: CommandContext, key: Buffer, text: Buffer): void {
+export function replaceString(context: CommandContext, key: Buffer, text: Buffer, event: EventName): void {
   const before = context.draft.get(key)
   writeValue(context, key, { expiresAt: 0, pinned: false, ...before, value: checkedValueOf(text) })
+  context.draft.events?.add(event, key)
 }

@@ -2,6 +2,7 @@
 import { EMPTY_BUFFER, integerOf, keywordOf, offsetOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, TooLarge } from '../errors.ts'
+import { deleteKey } from '../key-removal.ts'
 import { limitError } from '../limit-errors.ts'
 import type { Reply } from '../reply.ts'
 import { findString, readString, type StringRanges, writeString } from './access.ts'
@@ -128,7 +129,7 @@ function bitop(
   const strings = sourcesOf(context, sources)
   const length = strings.reduce((longest, text) => Math.max(longest, text.length), 0)
   const key = keyOf(context, target)
-  if (length === 0) context.draft.delete(key)
+  if (length === 0) deleteKey(context.draft, key)
   else writeString(context, key, combined(strings, length, word))
   return length
 }

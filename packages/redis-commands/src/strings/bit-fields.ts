@@ -108,8 +108,12 @@ function applyOverflow(value: bigint, { isSigned, bits }: Field, overflow: Overf
   return isSigned ? BigInt.asIntN(bits, value) : BigInt.asUintN(bits, value)
 }
 
-/** Applies one operation, and returns its reply. */
-function applyOperation(text: StringEditor, { name, field, by, overflow }: Operation): bigint | null {
+/** Applies one operation, and returns its reply. `onWrite` learns of a write, and whether it has changed the field. */
+function applyOperation(
+  text: StringEditor,
+  { name, field, by, overflow }: Operation,
+  onWrite: (isChanged: boolean) => void,
+): bigint | null {
   const around = bytesAround(text, field)
   const before = valueOf(around, field)
   if (name === 'GET') return before
@@ -118,6 +122,7 @@ function applyOperation(text: StringEditor, { name, field, by, overflow }: Opera
   const next = applyOverflow(wanted, field, overflow)
   if (next === null) return null
   write(text, field, around, next)
+  onWrite(next !== before)
   return name === 'SET' ? before : next
 }
 
@@ -134,9 +139,16 @@ function bitfield([name = EMPTY_BUFFER, ...args]: readonly Buffer[], context: Co
     const text = openString(context, key, ranges)
     return operations.map(({ field }) => valueOf(bytesAround(text, field), field))
   }
-  const text = editString(context, key, () => ({ ranges, end }))
-  const replies = operations.map((operation) => applyOperation(text, operation))
+  let [hasGrown, hasEvent] = [false, false]
+  const text = editString(context, key, (length) => {
+    hasGrown = end > length
+    return { ranges, end }
+  })
+  // As in Redis, the string's growth counts only if one of the writes has not overflowed.
+  const onWrite = (isChanged: boolean): void => void (hasEvent ||= isChanged || hasGrown)
+  const replies = operations.map((operation) => applyOperation(text, operation, onWrite))
   text.save()
+  if (hasEvent) context.draft.events?.add('setbit', key)
   return replies
 }
 

@@ -55,11 +55,18 @@ export const bitCommands: KeyCommands = {
       if (wanted !== '0' && wanted !== '1')
         throw new CommandError('ERR bit is not an integer or out of range')
       const [at, mask] = [bitOffset >>> 3, 0x80 >> (bitOffset & 7)]
-      const text = editString(context, keyOf(context, name), () => planOfWrite(at, 1))
+      const key = keyOf(context, name)
+      let isChanged = false
+      const text = editString(context, key, (length) => {
+        isChanged = at >= length
+        return planOfWrite(at, 1)
+      })
       const byte = text.subarray(at, at + 1)[0] ?? 0
       text.write(at, Buffer.allocUnsafe(1).fill(wanted === '1' ? byte | mask : byte & ~mask))
       text.save()
-      return Number((byte & mask) !== 0)
+      const before = Number((byte & mask) !== 0)
+      if (isChanged || before !== Number(wanted)) context.draft.events?.add('setbit', key)
+      return before
     },
   },
 }

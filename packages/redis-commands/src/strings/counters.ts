@@ -55,6 +55,7 @@ const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => Integ
     const after: Value =
       typeof integer === 'number' ? { type: 'integer', integer } : storedValueOf(Buffer.from(String(integer)))
     context.draft.put(key, counterEntry(context, key, entry, after), true)
+    context.draft.events?.add('incrby', key)
     return integer
   },
 })
@@ -70,6 +71,7 @@ function incrbyfloat(
   const text = Buffer.from(formatDecimal(parseDecimal(before) + parseDecimal(by)))
   context.budget.charge(text.length / DIGITS_PER_WORK)
   context.draft.put(key, counterEntry(context, key, entry, storedValueOf(text)))
+  context.draft.events?.add('incrbyfloat', key)
   return text
 }
 

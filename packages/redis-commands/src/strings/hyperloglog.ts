@@ -38,7 +38,7 @@ function pfadd([name = EMPTY_BUFFER, ...elements]: readonly Buffer[], context: C
   }
   if (value === stored) return 0
   markCountStale(value)
-  replaceString(context, key, value)
+  replaceString(context, key, value, 'pfadd')
   return 1
 }
 
@@ -83,7 +83,7 @@ function pfmerge([target = EMPTY_BUFFER, ...sources]: readonly Buffer[], context
   }
   if (hasDense) value = encodeDense(value, union)
   markCountStale(value)
-  replaceString(context, key, value)
+  replaceString(context, key, value, 'pfadd')
   return OK
 }
 

@@ -80,6 +80,8 @@ function setValue(args: readonly Buffer[], context: CommandContext): Reply {
   }
   const inherited = mode === 'keep' ? classAfterEdit(draft.storedClassOf(key)) : undefined
   draft.setClass(key, host.large?.entryClass ?? inherited)
+  draft.events?.add('set', key)
+  if (expiresAt !== 0 && expiresAt !== before?.expiresAt) draft.events?.add('expire', key)
   return [largeWriteOutcomes.written, version, null]
 }
 

@@ -5,6 +5,7 @@ import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '.
 import { CommandError, valuesTooLarge, wrongArgumentCount } from '../errors.ts'
 import { wallTimeOf } from '../host.ts'
 import { futureTtlOf, type Unit, units } from '../ttl.ts'
+import { deleteKey, expireKey } from '../key-removal.ts'
 import { limitError } from '../limit-errors.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../reply.ts'
 import {
@@ -84,8 +85,8 @@ function set(
   const key = keyOf(context, name)
   const old = returnsOld ? readString(context, key) : null
   if (!holds(context, key, condition)) return old
-  if (ttl === 'keep') replaceString(context, key, text)
-  else if (ttl !== null && ttl <= 0) context.draft.delete(key)
+  if (ttl === 'keep') replaceString(context, key, text, 'set')
+  else if (ttl !== null && ttl <= 0) deleteKey(context.draft, key)
   else {
     // A pinned database pins every entry, so the costly test of the value would change nothing there.
     const isLock =
@@ -128,9 +129,11 @@ function append(
   [name = EMPTY_BUFFER, more = EMPTY_BUFFER]: readonly Buffer[],
   context: CommandContext,
 ): Reply {
-  const text = editString(context, keyOf(context, name), (length) => planOfWrite(length, more.length))
+  const key = keyOf(context, name)
+  const text = editString(context, key, (length) => planOfWrite(length, more.length))
   text.write(text.length - more.length, more)
   text.save()
+  context.draft.events?.add('append', key)
   return text.length
 }
 
@@ -150,6 +153,7 @@ function setrange(
   })
   text.write(from, part)
   text.save()
+  context.draft.events?.add('setrange', key)
   return text.length
 }
 
@@ -170,23 +174,23 @@ function getex([name = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Comma
   if (text === null || unit === null) return text
   const time = options.get(unit)
   const { draft, host } = context
-  if (time !== true) draft.expire(key, futureTtlOf(unit as Unit, time, wallTimeOf(host), 'getex'))
+  if (time !== true) expireKey(draft, key, futureTtlOf(unit as Unit, time, wallTimeOf(host), 'getex'))
   // Without a deadline there is nothing to remove, and a write would abort the key's watchers.
-  else if (draft.get(key)?.expiresAt !== 0) draft.expire(key, null)
+  else if (draft.get(key)?.expiresAt !== 0) expireKey(draft, key, null)
   return text
 }
 
 /** Deletes the key if its value equals `text` or, when `isEqual` is false, if it differs. */
 function deleteIf(context: CommandContext, name: Buffer, text: Buffer, isEqual = true): Reply {
   const key = keyOf(context, name)
-  return Number(readString(context, key)?.equals(text) === isEqual && context.draft.delete(key))
+  return Number(readString(context, key)?.equals(text) === isEqual && deleteKey(context.draft, key))
 }
 
 function delex([name = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: CommandContext): Reply {
   if (rest.length !== 0 && rest.length !== 2) throw new CommandError(wrongArgumentCount('delex'))
   const [condition, text] = [keywordOf(rest[0]), rest[1]]
   const key = keyOf(context, name)
-  if (text === undefined) return Number(context.draft.delete(key))
+  if (text === undefined) return Number(deleteKey(context.draft, key))
   if (condition === 'IFDEQ' || condition === 'IFDNE')
     throw new CommandError('ERR DELEX does not support digests on this server; use IFEQ or IFNE')
   const entry = context.draft.get(key)
@@ -201,7 +205,7 @@ function delex([name = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Comma
 function getdel([name = EMPTY_BUFFER]: readonly Buffer[], context: CommandContext): Reply {
   const key = keyOf(context, name)
   const text = readString(context, key)
-  context.draft.delete(key)
+  deleteKey(context.draft, key)
   return text
 }
 
@@ -212,7 +216,7 @@ function getset(
   const key = keyOf(context, name)
   const old = readString(context, key)
   // A lock from SETNX has no deadline, and its next owner takes it over with GETSET, so it must stay pinned.
-  if (context.draft.get(key)?.expiresAt === 0) replaceString(context, key, text)
+  if (context.draft.get(key)?.expiresAt === 0) replaceString(context, key, text, 'set')
   else writeString(context, key, text)
   return old
 }

@@ -132,7 +132,7 @@ export type CallJobs = [Job, ...Job[]]
 /** The size of the arguments of one call, so that a series fits into one section. */
 export const CALL_BYTES_MAX = 262_144
 
-/** Returns true for a write that has a version and keyspace notifications of its own, which it must keep in a program. */
+/** Returns true for a write that has a version of its own, which it must keep in a program. */
 export const isNativeWrite = ({ database, route, request }: Job): boolean =>
   route === 'any' &&
   typeof request.definition?.native === 'function' &&

@@ -55,7 +55,7 @@ function alternates(jobs: CallJobs, { tracking }: Context): boolean {
   return calls >= ALTERNATIONS_MIN
 }
 
-/** A program announces only the last change of a key, so the events of earlier increments would be lost. */
+/** A watcher sees only a program's last change of a key, so it would miss the earlier increments. */
 const isNativeCount = (job: Job): boolean => isNativeWrite(job) && job.request.definition?.counts === true
 
 /** Returns the jobs before the first later one that begins a call of its own. */

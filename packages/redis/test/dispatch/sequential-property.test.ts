@@ -29,8 +29,6 @@ const onKey = fc.constantFrom(
 const key = fc.constantFrom(...KEYS)
 const onSeveralKeys = fc
   .tuple(fc.constantFrom('MGET', 'EXISTS', 'DEL', 'MSET'), fc.array(key, { minLength: 2, maxLength: 4 }))
-  // A program shows only the last change of a key.
-  .filter(([, keys]) => new Set(keys).size === keys.length)
   .map(([name, keys]) => [name, ...keys.map((one) => (name === 'MSET' ? `${one} #` : one))].join(' '))
 const other = fc.constantFrom(
   'MSET ok:{a}written#@ 1 ok:{a}also:written#@ 1',

@@ -40,7 +40,6 @@ it('a program carries only a few long commands of a pipeline, because the leader
   expect(runProgram.mock.calls.map(([{ body }]) => Math.round(body.length / 12_500))).toEqual([2, 2, 2])
 })
 
-/** Release 0.5.0, in which no two transactions shared a commit, gives the same events. */
 describe('watchers and subscribers', () => {
   const transaction = (...commands: string[]): string[] => ['MULTI', ...commands, 'EXEC']
   let keys = 0
@@ -66,7 +65,7 @@ describe('watchers and subscribers', () => {
       0,
       'transactions',
       [[...transaction('SET k 1', 'INCR k'), ...transaction('INCR k'), ...transaction('DEL k')]],
-      'incrby incrby del',
+      'set incrby incrby del',
       '2 3 gone',
     ],
     [

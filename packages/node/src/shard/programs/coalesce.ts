@@ -17,6 +17,7 @@ import {
   type ProgramEntry,
   UNHASHED_LENGTH,
 } from '@quorate/protocol'
+import type { ProgramEvents } from '@quorate/redis-commands'
 import type { KeyChange } from './program-growth.ts'
 import { spliced } from './splice.ts'
 
@@ -24,6 +25,8 @@ export interface LoggedRun {
   readonly logged: LoggedProgram
   /** The effects of `logged` in the same order, with whole values instead of splices. */
   readonly changes: readonly KeyChange[]
+  /** They stay in the leader's memory. See `ProgramOutcome.events`. */
+  readonly events?: ProgramEvents | undefined
   /** True if the answer names the versions of the changes. Each of them must then be this program's alone. */
   readonly reportsVersions?: boolean
 }
@@ -77,7 +80,7 @@ function chainsOf(runs: readonly LoggedRun[]): Map<Effect, Chain> {
   return chains
 }
 
-/** Returns true for a change that causes no keyspace notification: new bytes of a page, or of a head that keeps its deadline. */
+/** Returns true for a change from which no keyspace notification is derived: new bytes of a page, or of a head that keeps its deadline. */
 function isRewrite(effect: Effect, before: ProgramEntry, includesHeads: boolean): boolean {
   if (effect.op !== 'put' || effect.expiresAt !== before.expiresAt) return false
   if (isCollectionKey(effect.key)) return !isOwnerKey(effect.key)

@@ -41,7 +41,7 @@ import { asLane, awaitChanges, excessOf, type Steps } from './run-outcome.ts'
 import { spliced } from './splice.ts'
 import { attemptsOf, type UnappliedEntry } from './unapplied-entries.ts'
 
-/** No further program begins once this many bytes of values are rewritten (4 MiB). Apply copies and hashes them all, even for a splice. */
+/** No further program begins once this many bytes of values are rewritten (4 MiB), because apply hashes them all. Events count too. */
 const REWRITTEN_BYTES = 4_194_304
 /** A script can use hundreds of thousands of missing keys, and change thousands. Going through this many takes a few milliseconds. */
 const KEYS_PER_SLICE = 4_096
@@ -267,10 +267,8 @@ export class ProgramBatch {
     )
     if (typeof admission === 'function') {
       view.lookups = outcome.lookups ?? NO_LOOKUPS
-      return {
-        logged: [this.#record({ logged, changes, release: admission, reportsVersions, view })],
-        views: [view],
-      }
+      const run = { logged, changes, events: outcome.events, release: admission, reportsVersions, view }
+      return { logged: [this.#record(run)], views: [view] }
     }
     if (isFullQuota(admission)) return this.#withoutEffects(program, withoutReply(admission), [view])
     return { logged: admission, views: [view] }
@@ -339,7 +337,10 @@ export class ProgramBatch {
     if (isShared && !this.#deps.hasRoom(first.slot, Math.max(0, writes.pinnedBytes))) return false
     const admission = fits ? this.#admit(changes, writes) : null
     if (typeof admission === 'function') {
-      if (changes.length > 0) this.#record({ logged, changes, release: admission, view })
+      const { events } = outcome
+      // Commands that create and delete a key have events, but no effect.
+      if (changes.length > 0 || events?.list[0])
+        this.#record({ logged, changes, events, release: admission, view })
       view.lookups = outcome.lookups ?? NO_LOOKUPS
       for (const { reply, isComplete } of outcome.results) results.add(replied(reply), isComplete)
     } else if (isShared) return false
@@ -472,6 +473,7 @@ export class ProgramBatch {
     this.#sessions.add(logged)
     this.#bytes += loggedProgramBytes(logged)
     this.#hasFlush ||= hasFlush(changes)
+    this.#rewrittenBytes += one.events?.bytes ?? 0
     for (const { effect, name, after } of changes) {
       if (after !== null) this.#rewrittenBytes += valueLength(after.value)
       // A sweep in the same log entry relies on this.

@@ -9,6 +9,7 @@ import type { Requester } from '../../base/requests.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ProgramAdmission, WriteAdmission } from '../write-admission.ts'
+import type { KeyspaceNotifier } from '../keyspace-notifier.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { BlockedReads } from './blocked-reads.ts'
 import { coalesce } from './coalesce.ts'
@@ -47,7 +48,8 @@ export interface ProgramQueueDeps {
   readonly executor: ProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
   readonly admission: Pick<WriteAdmission, 'admitProgram' | 'hasRoom'>
-  /** Returns true while apply reports its changes, as for watchers and keyspace notifications. */
+  readonly notifier: Pick<KeyspaceNotifier, 'enabledEvents' | 'withEvents'>
+  /** Returns true while watchers or a slot move need the changes that apply reports. */
   readonly reportsChanges: () => boolean
   readonly blocked: BlockedReads
   readonly settings: () => ProgramSettings
@@ -232,7 +234,7 @@ export class ProgramQueue {
     return this.#advance(this.#running)
   }
 
-  /** Watchers and notifications must show each program's changes, and near a limit each program must be admitted by itself. */
+  /** Watchers must see each program's changes, and near a limit each program must be admitted by itself. */
   readonly #sharingIn = (slot: number): LaneSharing => {
     const { reportsChanges, admission } = this.#deps
     const isWatched = reportsChanges() || this.#unapplied.entries.some(({ sections }) => sections.setsWatched)
@@ -319,7 +321,7 @@ export class ProgramQueue {
 
   #propose({ batch, base, appliedAtStart, stamp, waiting, wasSuspended }: RunningBatch): void {
     const { runs } = batch
-    const { host, replica, barriers, blocked } = this.#deps
+    const { host, replica, barriers, blocked, notifier } = this.#deps
     const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
     this.#running = null
     this.#isBatchDue = false
@@ -359,7 +361,8 @@ export class ProgramQueue {
         for (const release of releases) release()
         blocked.applied(programs)
       })
-      const requester = reportsVersions ? withVersions(combined, accepted, replica.state) : combined
+      const versioned = reportsVersions ? withVersions(combined, accepted, replica.state) : combined
+      const requester = notifier.withEvents(versioned, accepted)
       const { group } = replica
       const section = encodeSection({ kind: 'effects', group, base, programs })
       host.observer?.proposed({

@@ -48,7 +48,13 @@ export type PendingEntries = ReadonlyMap<string, ProgramEntry | null>
 
 export type ProgramSettings = Pick<
   ProgramHost,
-  'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'clockLeadMs' | 'lacksFieldExpiry'
+  | 'random'
+  | 'pageBytes'
+  | 'rowBytes'
+  | 'collectionBytesMax'
+  | 'clockLeadMs'
+  | 'lacksFieldExpiry'
+  | 'enabledEvents'
 >
 
 /** What the runs of one batch share. */
@@ -81,6 +87,7 @@ export class ProgramView implements ProgramHost {
   readonly rowBytes: number
   readonly collectionBytesMax: number
   readonly lacksFieldExpiry: boolean
+  readonly enabledEvents: number
   readonly large: LargeProgramHost | null
   /** The latest deadline of a field that the run has found expired, or 0. */
   lastExpiry = 0
@@ -125,6 +132,7 @@ export class ProgramView implements ProgramHost {
     this.rowBytes = settings.rowBytes ?? limits.valueBytes
     this.collectionBytesMax = settings.collectionBytesMax
     this.lacksFieldExpiry = settings.lacksFieldExpiry === true
+    this.enabledEvents = settings.enabledEvents ?? 0
     this.#rows = rows
     this.large = large ?? null
     this.#limits = large?.limits ?? programLimits

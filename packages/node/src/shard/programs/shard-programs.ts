@@ -35,6 +35,7 @@ export interface ShardProgramsDeps {
   readonly large: LargeProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
   readonly admission: ProgramQueueDeps['admission']
+  readonly notifier: ProgramQueueDeps['notifier']
   readonly reportsChanges: ProgramQueueDeps['reportsChanges']
   readonly eviction: Pick<ShardEviction, 'maybeEvict'>
   readonly moving: Pick<MovingShard, 'versions' | 'entries' | 'leads'>
@@ -62,6 +63,7 @@ export class ShardPrograms {
       collectionBytesMax: byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
       clockLeadMs: replica.clockLeadMs(),
       lacksFieldExpiry: !host.hasLevel(FIELD_EXPIRY_LEVEL),
+      enabledEvents: deps.notifier.enabledEvents,
     })
     const replies = new ReplyTable({
       ...deps,

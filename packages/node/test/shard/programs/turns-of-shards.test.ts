@@ -58,6 +58,7 @@ async function turnsOfProposals(hasCapacityFor = (_bytes) => true): Promise<numb
       barriers: { current: { program: (_, requester) => requester } },
       admission: { admitProgram: () => () => undefined },
       blocked: {},
+      notifier: { withEvents: (requester) => requester },
       settings: () => ({ random: () => 0.5, pageBytes: caller.pageBytes, collectionBytesMax: Infinity }),
     }).add({
       slot: caller.slot,

@@ -25,3 +25,11 @@ export const unknownSubcommand = (command: string, given: Buffer | undefined): n
 
 export const wrongOptions = (command: string, given: Buffer | undefined): never =>
   refuse(`ERR unknown subcommand or wrong number of arguments for ${quoted(given)}. Try ${command} HELP.`)
+
+/** Creates the consumer if it is missing, and saves the group. Returns true if the command has created the consumer, here or earlier. */
+export function saveWithConsumer(host: CollectionHost, key: Buffer, group: Group, consumer: Buffer): boolean {
+  group.addConsumer(consumer, host.now)
+  group.save()
+  if (group.hasNewConsumer) host.notify(key, 'xgroup-createconsumer')
+  return group.hasNewConsumer
+}

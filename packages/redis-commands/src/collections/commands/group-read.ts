@@ -11,7 +11,7 @@ import type { CollectionHost } from '../host.ts'
 import { ID_MAX, formatId, type StreamId } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'
 import { NO_BYTES } from '../../formats/page.ts'
-import { openGroup } from './group-arguments.ts'
+import { openGroup, saveWithConsumer } from './group-arguments.ts'
 import { refuse } from './parsing.ts'
 import { type GroupRead, parseGroupRead, parseId, textOf } from './stream-arguments.ts'
 import { type PartialRead, partialReadOf } from './stream-read.ts'
@@ -105,8 +105,7 @@ export const readGroup: Handler = (args, host) => {
     const group = open(key)
     const entries =
       after === NEW_ENTRIES ? deliverNew(group, key, reader) : deliverPending(group, key, after, reader)
-    group.addConsumer(reader.consumer, reader.now)
-    group.save()
+    saveWithConsumer(host, key, group, reader.consumer)
     return [key, entries]
   }).filter(([, entries]) => entries !== null)
   return streams.length === 0 ? NULL_ARRAY : new NestedMapReply(streams)

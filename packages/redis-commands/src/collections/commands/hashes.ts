@@ -15,10 +15,23 @@ import { parseSample, sample } from './sampling.ts'
 
 const openHash = (host: CollectionHost, key: Buffer = NO_BYTES): Hash => Hash.open(host, key)
 
-function setFields(fields: readonly Item[], hash: Hash, keepsDeadlines = false): number {
-  const added = hash.set(fields, keepsDeadlines)
+/** HSET and its relatives remove the deadlines of their fields, whereas an increment keeps them. */
+function setFields(
+  host: CollectionHost,
+  key: Buffer | undefined,
+  hash: Hash,
+  fields: readonly Item[],
+  event: 'hset' | 'hincrby' | 'hincrbyfloat' = 'hset',
+): number {
+  const added = hash.set(fields, event !== 'hset')
   hash.save()
+  host.notify(key, event)
   return added
+}
+
+function setAll(args: readonly Buffer[], host: CollectionHost, command: string): number {
+  const fields = fieldsOf(args, 1, command)
+  return setFields(host, args[0], openHash(host, args[0]), fields)
 }
 
 const incrementInteger: Handler = ([key, field = NO_BYTES, given = NO_BYTES], host) => {
@@ -29,7 +42,7 @@ const incrementInteger: Handler = ([key, field = NO_BYTES, given = NO_BYTES], ho
     increment,
     old === null ? 0n : (parseLong(old) ?? refuse('ERR hash value is not an integer')),
   )
-  setFields([{ key: field, value: Buffer.from(String(sum)) }], hash, true)
+  setFields(host, key, hash, [{ key: field, value: Buffer.from(String(sum)) }], 'hincrby')
   return sum
 }
 
@@ -52,21 +65,21 @@ const incrementDecimal: Handler = ([key, field = NO_BYTES, given = NO_BYTES], ho
   const old = hash.get(field)
   const value = Buffer.from(formatDecimal(increment + (old === null ? 0n : storedDecimal(old))))
   host.charge(value.length / 8)
-  setFields([{ key: field, value }], hash, true)
+  setFields(host, key, hash, [{ key: field, value }], 'hincrbyfloat')
   return value
 }
 
 export const hashCommands: KeyCommands = {
-  hset: writing(3, Infinity, (args, host) => setFields(fieldsOf(args, 1, 'hset'), openHash(host, args[0]))),
+  hset: writing(3, Infinity, (args, host) => setAll(args, host, 'hset')),
   hmset: writing(3, Infinity, (args, host) => {
-    setFields(fieldsOf(args, 1, 'hmset'), openHash(host, args[0]))
+    setAll(args, host, 'hmset')
     return OK
   }),
   hsetnx: writing(3, 3, ([key = NO_BYTES, field = NO_BYTES, value = NO_BYTES], host) => {
     const hash = openHash(host, key)
     if (hash.get(field) !== null) return 0
     host.noteClaim(key)
-    return setFields([{ key: field, value }], hash)
+    return setFields(host, key, hash, [{ key: field, value }])
   }),
   hincrby: writing(3, 3, incrementInteger),
   hincrbyfloat: writing(3, 3, incrementDecimal),
@@ -74,6 +87,8 @@ export const hashCommands: KeyCommands = {
     const hash = openHash(host, args[0])
     const deleted = hash.delete(args.slice(1))
     if (deleted > 0 || hash.isPurged) hash.save()
+    if (deleted > 0) host.notify(args[0], 'hdel')
+    else host.notify(args[0])
     return deleted
   }),
   hget: reading(2, 2, ([key, field = NO_BYTES], host) => openHash(host, key).get(field)),

@@ -25,6 +25,9 @@ import { signedCountOf } from './sampling.ts'
 const sides = ['LEFT', 'RIGHT'] as const
 type Side = (typeof sides)[number]
 
+export const pushEvents = { LEFT: 'lpush', RIGHT: 'rpush' } as const
+const popEvents = { LEFT: 'lpop', RIGHT: 'rpop' } as const
+
 /** A search begins with about this many bytes and then doubles its range, so that a list on disk needs few fetches. */
 const SEARCH_BYTES_FIRST = 1024
 
@@ -78,6 +81,7 @@ const push =
     if (condition === 'ifExists' && !list.exists) return 0
     pushTo(list, side, args.slice(1))
     list.save()
+    host.notify(args[0], pushEvents[side])
     return list.tree.length
   }
 
@@ -92,7 +96,10 @@ function popFirst(
     const list = openList(host, key)
     if (!list.exists) continue
     const elements = popFrom(list, side, count)
-    if (count > 0) list.save()
+    if (count > 0) {
+      list.save()
+      host.notify(key, popEvents[side])
+    }
     return [key, elements]
   }
   return null
@@ -134,6 +141,8 @@ const move: Handler = ([from = NO_BYTES, to = NO_BYTES, ...options], host) => {
   // The removal is written first, so that a worker can take a job from a full database.
   source.save()
   if (destination !== source) destination.save()
+  host.notify(to, pushEvents[toSide])
+  host.notify(from, popEvents[fromSide])
   return elements[0] ?? null
 }
 
@@ -199,6 +208,7 @@ export const listCommands: KeyCommands = {
     const rank = rankAt(list.tree, index) ?? refuse('ERR index out of range')
     list.tree.edit([{ rank, removed: 1, item: elementItem(element) }])
     list.save()
+    host.notify(key, 'lset')
     return OK
   }),
   linsert: writing(4, 4, ([key, where, pivot = NO_BYTES, element = NO_BYTES], host) => {
@@ -208,20 +218,25 @@ export const listCommands: KeyCommands = {
     if (rank === undefined) return list.exists ? -1 : 0
     list.tree.insert(rank + offset, [elementItem(element)])
     list.save()
+    host.notify(key, 'linsert')
     return list.tree.length
   }),
   lrem: writing(3, 3, ([key, given, element = NO_BYTES], host) => {
     const count = longOf(given)
     const list = openList(host, key)
     const ranks = search(list, element, count < 0 ? 'RIGHT' : 'LEFT', Math.abs(count) || Infinity)
-    if (list.tree.removeEach(ranks) > 0) list.save()
+    if (list.tree.removeEach(ranks) === 0) return 0
+    list.save()
+    host.notify(key, 'lrem')
     return ranks.length
   }),
   ltrim: writing(3, 3, ([key, first, last], host) => {
     const [start, stop] = [longOf(first), longOf(last)]
     const list = openList(host, key)
+    if (!list.exists) return OK
     list.trim(...ranksOf(start, stop, list.tree.length))
-    if (list.exists) list.save()
+    list.save()
+    host.notify(key, 'ltrim')
     return OK
   }),
 }

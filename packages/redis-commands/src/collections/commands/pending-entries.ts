@@ -12,7 +12,7 @@ import type { CollectionHost } from '../host.ts'
 import { formatId, Stream, type StreamId } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'
 import { NO_BYTES } from '../../formats/page.ts'
-import { openGroup, quoted } from './group-arguments.ts'
+import { openGroup, quoted, saveWithConsumer } from './group-arguments.ts'
 import { LONG_MAX, longOf, refuse } from './parsing.ts'
 import { idOrNull, parseBound, parseId, textOf } from './stream-arguments.ts'
 
@@ -127,8 +127,7 @@ const claim: Handler = ([key = NO_BYTES, name = NO_BYTES, consumer = NO_BYTES, i
     }
   }
   const reply = replyOf(stream, claimed, options.returnsIds)
-  group.addConsumer(consumer, host.now)
-  group.save()
+  saveWithConsumer(host, key, group, consumer)
   return reply
 }
 
@@ -185,8 +184,7 @@ const autoClaim: Handler = ([key = NO_BYTES, name = NO_BYTES, consumer = NO_BYTE
   }
   const ids = taken.map(({ id }) => id)
   const claimed = replyOf(group.stream, ids, returnsIds)
-  group.addConsumer(consumer, host.now)
-  group.save()
+  saveWithConsumer(host, key, group, consumer)
   return [formatId(cursor), claimed, deleted.map(formatId)]
 }
 

@@ -1,4 +1,5 @@
 // Helpers shared by the sorted set commands.
+import type { EventName } from '../../event-names.ts'
 import { DoubleReply, PairsReply, type Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import type { CollectionHost } from '../host.ts'
@@ -30,10 +31,16 @@ export function membersReply(
 }
 
 /** Replaces the key, whatever its type, by a sorted set of these members. Returns their number. */
-export function storeMembers(host: CollectionHost, key: Buffer, members: readonly ScoredMember[]): number {
+export function storeMembers(
+  host: CollectionHost,
+  key: Buffer,
+  members: readonly ScoredMember[],
+  event: EventName,
+): number {
   host.expectWork(members.length * ADDED_MEMBER_WORK)
   const set = new SortedSet(Collection.replace(host, key, 'zset'))
   set.set(members)
   set.collection.save()
+  host.notifyStored(key, event, set.length)
   return set.length
 }

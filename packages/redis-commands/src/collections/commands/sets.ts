@@ -1,6 +1,7 @@
 // The commands of sets.
 import { syntaxError, parseLong } from '../../arguments.ts'
 import { countedKeys, type KeyCommands } from '../../command.ts'
+import type { EventName } from '../../event-names.ts'
 import { SetReply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import { type Handler, reading, writing } from '../command.ts'
@@ -84,7 +85,7 @@ const combine =
     membersReply(operation(openSets(host, keys)))
 
 const combineInto =
-  (operation: Combine): Handler =>
+  (operation: Combine, event: EventName): Handler =>
   ([destination = NO_BYTES, ...keys], host) => {
     const sets = openSets(host, keys)
     // A union has at least the members of each input.
@@ -93,6 +94,7 @@ const combineInto =
     const set = new Dictionary(Collection.replace(host, destination, 'set'))
     add(set, names)
     set.collection.save()
+    host.notifyStored(destination, event, set.length)
     return set.length
   }
 
@@ -113,7 +115,10 @@ const pop: Handler = ([key, given, extra], host) => {
   const { collection, tree, nameOf } = openSet(host, key)
   const ranks = drawRanks(collection, count)
   const names = readAll(ranks, (rank) => tree.at(rank, nameOf))
-  if (tree.removeEach(ranks) > 0) collection.save()
+  if (tree.removeEach(ranks) > 0) {
+    collection.save()
+    host.notify(key, 'spop')
+  }
   return given === undefined ? (names[0] ?? null) : new SetReply(names)
 }
 
@@ -124,7 +129,10 @@ const move: Handler = ([from = NO_BYTES, to = NO_BYTES, name = NO_BYTES], host) 
   const destination = openSet(host, to)
   if (source.delete([name]) === 0) return 0
   source.collection.save()
-  if (add(destination, [name]) > 0) destination.collection.save()
+  host.notify(from, 'srem')
+  if (add(destination, [name]) === 0) return 1
+  destination.collection.save()
+  host.notify(to, 'sadd')
   return 1
 }
 
@@ -132,13 +140,17 @@ export const setCommands: KeyCommands = {
   sadd: writing(2, Infinity, (args, host) => {
     const set = openSet(host, args[0])
     const added = add(set, args.slice(1))
-    if (added > 0) set.collection.save()
+    if (added === 0) return 0
+    set.collection.save()
+    host.notify(args[0], 'sadd')
     return added
   }),
   srem: writing(2, Infinity, (args, host) => {
     const set = openSet(host, args[0])
     const removed = set.delete(args.slice(1))
-    if (removed > 0) set.collection.save()
+    if (removed === 0) return 0
+    set.collection.save()
+    host.notify(args[0], 'srem')
     return removed
   }),
   spop: writing(1, Infinity, pop),
@@ -166,7 +178,7 @@ export const setCommands: KeyCommands = {
   sunion: reading(1, Infinity, combine(union), 'all'),
   sdiff: reading(1, Infinity, combine(difference), 'all'),
   sintercard: reading(2, Infinity, countIntersection, countedKeys(0)),
-  sinterstore: writing(2, Infinity, combineInto(intersection), 'all'),
-  sunionstore: writing(2, Infinity, combineInto(union), 'all'),
-  sdiffstore: writing(2, Infinity, combineInto(difference), 'all'),
+  sinterstore: writing(2, Infinity, combineInto(intersection, 'sinterstore'), 'all'),
+  sunionstore: writing(2, Infinity, combineInto(union, 'sunionstore'), 'all'),
+  sdiffstore: writing(2, Infinity, combineInto(difference, 'sdiffstore'), 'all'),
 }

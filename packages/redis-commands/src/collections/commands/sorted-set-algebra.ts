@@ -131,7 +131,11 @@ const difference: Combine = ({ inputs: [first, ...others] }) => {
 }
 
 /** Declares a command and its variant that stores the result. */
-function withStore(name: string, combine: Combine, options: readonly string[]): KeyCommands {
+function withStore(
+  name: 'zunion' | 'zinter' | 'zdiff',
+  combine: Combine,
+  options: readonly string[],
+): KeyCommands {
   const read: Handler = (args, host) => {
     const query = parseQuery(host, name, args, [...options, 'WITHSCORES'])
     const members = combine(query, host)
@@ -144,7 +148,7 @@ function withStore(name: string, combine: Combine, options: readonly string[]): 
     // A union has at least the members of each input.
     if (combine === union)
       for (const { source } of query.inputs) host.expectWork(source.length * (MERGE_WORK + ADDED_MEMBER_WORK))
-    return storeMembers(host, destination, combine(query, host))
+    return storeMembers(host, destination, combine(query, host), `${name}store`)
   }
   return {
     [name]: reading(2, Infinity, read, countedKeys(0)),

@@ -1,6 +1,7 @@
 // The commands on a range of a sorted set. Every kind of range becomes a range of ranks, so counts and offsets read no members.
 import { keywordOf, syntaxError } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
+import type { EventName } from '../../event-names.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseDouble } from '../score.ts'
@@ -123,7 +124,7 @@ const range =
 
 const storeRange: Handler = ([destination = NO_BYTES, ...args], host) => {
   const { set, ranks } = select(host, args, parseQuery(args, { hasScores: false }))
-  return storeMembers(host, destination, set.slice(...ranks))
+  return storeMembers(host, destination, set.slice(...ranks), 'zrangestore')
 }
 
 const countRange =
@@ -134,13 +135,14 @@ const countRange =
   }
 
 const removeRange =
-  (kind: RangeKind): Handler =>
+  (kind: RangeKind, event: EventName): Handler =>
   (args, host) => {
     const { set, ranks } = openRange(host, args, kind)
     const [from, to] = ranks
     if (from === to) return 0
     set.remove(from, to)
     set.collection.save()
+    host.notify(args[0], event)
     return to - from
   }
 
@@ -154,7 +156,7 @@ export const rangeCommands: KeyCommands = {
   zrangestore: writing(4, Infinity, storeRange, 'first two'),
   zcount: reading(3, 3, countRange('BYSCORE')),
   zlexcount: reading(3, 3, countRange('BYLEX')),
-  zremrangebyrank: writing(3, 3, removeRange('BYRANK')),
-  zremrangebyscore: writing(3, 3, removeRange('BYSCORE')),
-  zremrangebylex: writing(3, 3, removeRange('BYLEX')),
+  zremrangebyrank: writing(3, 3, removeRange('BYRANK', 'zremrangebyrank')),
+  zremrangebyscore: writing(3, 3, removeRange('BYSCORE', 'zremrangebyscore')),
+  zremrangebylex: writing(3, 3, removeRange('BYLEX', 'zremrangebylex')),
 }

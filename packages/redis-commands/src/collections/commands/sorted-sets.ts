@@ -55,7 +55,10 @@ const add =
     const { added, changed, score } = set.set(members, (current, given) =>
       flags.size === 0 ? given : nextScore(flags, current, given),
     )
-    if (changed > 0) set.collection.save()
+    if (changed > 0) {
+      set.collection.save()
+      host.notify(args[0], flags.has('INCR') ? 'zincr' : 'zadd')
+    }
     if (flags.has('INCR')) return scoreReply(score)
     return flags.has('CH') ? changed : added
   }
@@ -74,6 +77,7 @@ function popFirst(
     const members = set.slice(from, to)
     set.remove(from, to)
     set.collection.save()
+    host.notify(key, side === 'MIN' ? 'zpopmin' : 'zpopmax')
     return { key, members: side === 'MIN' ? members : members.toReversed() }
   }
   return null
@@ -123,7 +127,9 @@ export const sortedSetCommands: KeyCommands = {
   zrem: writing(2, Infinity, ([key, ...names], host) => {
     const set = openSortedSet(host, key)
     const removed = set.delete(names)
-    if (removed > 0) set.collection.save()
+    if (removed === 0) return 0
+    set.collection.save()
+    host.notify(key, 'zrem')
     return removed
   }),
   zpopmin: writing(1, Infinity, pop('MIN')),

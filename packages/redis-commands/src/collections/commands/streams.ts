@@ -58,8 +58,10 @@ const add: Handler = (args, host) => {
   const stream = Stream.open(host, args[0])
   if (options.mustExist && !stream.collection.exists) return null
   stream.append(nextId(stream.lastId, options.ids, wallTimeOf(host)), fields)
-  trim(stream, options)
+  const removed = trim(stream, options)
   stream.save()
+  host.notify(args[0], 'xadd')
+  if (removed > 0) host.notify(args[0], 'xtrim')
   return formatId(stream.lastId)
 }
 
@@ -109,6 +111,7 @@ const setId: Handler = ([key, given, ...options], host) => {
   stream.entriesAdded = entriesAdded ?? stream.entriesAdded
   stream.maxDeletedId = maxDeletedId || stream.maxDeletedId
   stream.save()
+  host.notify(key, 'xsetid')
   return OK
 }
 
@@ -119,13 +122,17 @@ export const streamCommands: KeyCommands = {
     const options = parseTrim(args)
     const stream = Stream.open(host, args[0])
     const removed = trim(stream, options)
-    if (removed > 0) stream.save()
+    if (removed === 0) return 0
+    stream.save()
+    host.notify(args[0], 'xtrim')
     return removed
   }),
   xdel: writing(2, Infinity, ([key, ...ids], host) => {
     const stream = Stream.open(host, key)
     const deleted = stream.collection.exists ? stream.delete(ids.map((id) => parseId(textOf(id)))) : 0
-    if (deleted > 0) stream.save()
+    if (deleted === 0) return 0
+    stream.save()
+    host.notify(key, 'xdel')
     return deleted
   }),
   xlen: reading(1, 1, ([key], host) => Stream.open(host, key).tree.length),

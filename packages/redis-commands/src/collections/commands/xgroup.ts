@@ -8,7 +8,7 @@ import { Group } from '../groups/group.ts'
 import type { CollectionHost } from '../host.ts'
 import { Stream } from '../stream.ts'
 import { NO_BYTES } from '../../formats/page.ts'
-import { groupOf, unknownSubcommand, wrongOptions } from './group-arguments.ts'
+import { groupOf, saveWithConsumer, unknownSubcommand, wrongOptions } from './group-arguments.ts'
 import { refuse } from './parsing.ts'
 import { parseBound, parseId, textOf } from './stream-arguments.ts'
 
@@ -47,6 +47,7 @@ const create: Handler = (args, host) => {
   const lastDeliveredId = textOf(id) === '$' ? stream.lastId : parseId(textOf(id))
   if (Group.open(stream, name) !== null) refuse('BUSYGROUP Consumer Group name already exists')
   Group.create(stream, name, { lastDeliveredId, entriesRead })
+  host.notify(key, 'xgroup-create')
   return OK
 }
 
@@ -59,27 +60,30 @@ const setId: Handler = (args, host) => {
   const parsed = (): bigint => (text === '-' || text === '+' ? parseBound(text, 'start') : parseId(text))
   group.progress = { lastDeliveredId: text === '$' ? group.stream.lastId : parsed(), entriesRead }
   group.save()
+  host.notify(key, 'xgroup-setid')
   return OK
 }
 
 const destroy: Handler = ([, key = NO_BYTES, name = NO_BYTES], host) => {
   const group = Group.open(openExisting(host, key), name)
-  group?.destroy()
-  return group === null ? 0 : 1
+  if (group === null) return 0
+  group.destroy()
+  host.notify(key, 'xgroup-destroy')
+  return 1
 }
 
 const createConsumer: Handler = ([, key = NO_BYTES, name = NO_BYTES, consumer = NO_BYTES], host) => {
   const group = groupOf(openExisting(host, key), key, name)
-  if (!group.addConsumer(consumer, host.now)) return 0
-  group.save()
-  return 1
+  return Number(saveWithConsumer(host, key, group, consumer))
 }
 
 const deleteConsumer: Handler = ([, key = NO_BYTES, name = NO_BYTES, consumerName = NO_BYTES], host) => {
   const group = groupOf(openExisting(host, key), key, name)
   const consumer = group.consumerNamed(consumerName)
-  if (consumer !== null) group.deleteConsumer(consumer)
-  return consumer?.pendingCount ?? 0
+  if (consumer === null) return 0
+  group.deleteConsumer(consumer)
+  host.notify(key, 'xgroup-delconsumer')
+  return consumer.pendingCount
 }
 
 const help: Handler = () =>

@@ -70,6 +70,8 @@ function* passesOf([from, to]: Ranks, expected: number): Generator<Ranks, void> 
 export class Group {
   readonly stream: Stream
   readonly name: Buffer
+  /** True once the command has created a consumer. */
+  hasNewConsumer = false
   readonly #number: number
   readonly #records: Records
 
@@ -156,11 +158,9 @@ export class Group {
     return consumer.number
   }
 
-  /** Creates the consumer, or returns false if it exists. It then writes nothing, so that only a consumer's first empty poll is a write. */
-  addConsumer(name: Buffer, now: number): boolean {
-    if (this.#records.get(this.#key(kinds.consumerName, name)) !== null) return false
-    this.touchConsumer(name, now)
-    return true
+  /** Creates the consumer. If it exists, this writes nothing, so that only a consumer's first empty poll is a write. */
+  addConsumer(name: Buffer, now: number): void {
+    if (this.#records.get(this.#key(kinds.consumerName, name)) === null) this.touchConsumer(name, now)
   }
 
   /** Returns the pending entry of each id, or null. */
@@ -286,6 +286,7 @@ export class Group {
     const number =
       from === to ? 0 : 1 + this.#records.tree.at(to - 1, ({ key }) => decodeNumber(key, REST_AT))
     this.#records.set(this.#key(kinds.consumerName, name), encodeNumber(number))
+    this.hasNewConsumer = true
     return { number, name, seenAt: 0, pendingCount: 0 }
   }
 

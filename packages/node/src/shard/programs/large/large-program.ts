@@ -6,7 +6,7 @@
 // encoded log entry. The leader admits the reply and the growth, and proposes the entry, followed by all that it held. Each replica applies
 // the entry in parts, and the leader answers. If the reply has no room, the program gives up the worker, and starts again later.
 import assert from 'node:assert/strict'
-import { encodeLimitError, limitError, NO_LOOKUPS } from '@quorate/redis-commands'
+import { encodeLimitError, limitError, NO_LOOKUPS, type ProgramEvents } from '@quorate/redis-commands'
 import {
   type Answer,
   encodeSection,
@@ -21,6 +21,7 @@ import type { ProgramRequest, Requester } from '../../../base/requests.ts'
 import type { ReplicaHost } from '../../../replication/group/host.ts'
 import type { Replica } from '../../../replication/group/replica.ts'
 import type { ProgramAdmission } from '../../write-admission.ts'
+import type { KeyspaceNotifier } from '../../keyspace-notifier.ts'
 import type { ShardBarriers } from '../../near/shard-barriers.ts'
 import type { BlockedReads } from '../blocked-reads.ts'
 import type { ProgramWrites } from '../program-growth.ts'
@@ -39,6 +40,7 @@ export interface LargeProgramDeps {
   readonly large: LargeProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
   readonly blocked: Pick<BlockedReads, 'wakeAll'>
+  readonly notifier: Pick<KeyspaceNotifier, 'enabledEvents' | 'withEvents'>
   readonly settings: () => ProgramSettings
   readonly replies: Pick<ReplyTable, 'proposed'>
 }
@@ -144,7 +146,7 @@ export class LargeProgram {
   }
 
   #jobOf({ base, stamp }: Run): LargeJob {
-    const { host, replica, large, settings } = this.#deps
+    const { host, replica, large, notifier, settings } = this.#deps
     const { slot, body, caller, entryClass } = this.#request
     const { pageBytes, rowBytes, entryPartEffects, sessionReplyBytes } = host.settings
     return {
@@ -159,6 +161,7 @@ export class LargeProgram {
       limits: large.limits,
       collectionBytesMax: settings().collectionBytesMax,
       lacksFieldExpiry: settings().lacksFieldExpiry === true,
+      enabledEvents: notifier.enabledEvents,
       mayUseAllKeys: caller.mayUseAllKeys === true,
       entryClass,
       pageBytes,
@@ -194,9 +197,9 @@ export class LargeProgram {
     const count = (): void => replica.state.programRows().count(outcome.lookups ?? NO_LOOKUPS)
     if (outcome.type === 'unchanged') {
       count()
-      return this.#proposeUnchanged(run, outcome.result)
+      return this.#proposeUnchanged(run, outcome.result, outcome.events)
     }
-    const { writes, payload, reply } = outcome
+    const { writes, payload, reply, events } = outcome
     const room = reply === null ? 'admitted' : this.#requester.admitReply(reply)
     if (room === 'suspended') return run.owner.ended()
     if (room === 'barred') return this.#proposeUnchanged(run, tooManyUnreadReplies)
@@ -209,7 +212,7 @@ export class LargeProgram {
     const stored = reply === null ? null : replies.proposed({ ...reply, slot }, connection)
     const ended = (isApplied: boolean): void => (admission(), stored?.(isApplied))
     const requester = this.#barrier.changeOfSlot(slot, this.#requester)
-    this.#propose(run, payload, {
+    this.#propose(run, payload, events, {
       answers: (answers) => {
         ended(answers[0]?.type === 'applied')
         blocked.wakeAll()
@@ -224,7 +227,7 @@ export class LargeProgram {
    * A read-only program is followed by a tick. Its commit shows that this node still led after the program arrived, and moves the log
    * clock to the time at which the program saw keys expire. A writing program stores its result, unless the reply is too large.
    */
-  #proposeUnchanged(run: Run, result: ProgramResult | null): void {
+  #proposeUnchanged(run: Run, result: ProgramResult | null, events?: ProgramEvents): void {
     const { host, replica } = this.#deps
     const { group } = replica
     const attempt = this.#attempt
@@ -242,7 +245,8 @@ export class LargeProgram {
       answer.type === 'applied' && result !== null
         ? { ...answer, position: { ...answer.position, epoch }, result }
         : answer
-    this.#propose(run, bytes, {
+    // The client may run a program whose reply was dropped again, which would repeat its events.
+    this.#propose(run, bytes, isDropped ? undefined : events, {
       answers: (answers) => requester.answers(answers.map(whole)),
       refused: (code) => requester.refused(code),
       open: (code) => requester.open(code),
@@ -254,7 +258,13 @@ export class LargeProgram {
   }
 
   /** A write that arrived during the run must not get the run's stamp, or its time to live would end early. */
-  #propose({ stamp, owner }: Run, bytes: Uint8Array, requester: Requester): void {
+  #propose(
+    { stamp, owner }: Run,
+    bytes: Uint8Array,
+    events: ProgramEvents | undefined,
+    caller: Requester,
+  ): void {
+    const requester = this.#deps.notifier.withEvents(caller, [{ events }])
     this.#deps.replica.proposals.prepend({ bytes, requester, stamp, needsOwnEntry: true })
     owner.ended()
   }

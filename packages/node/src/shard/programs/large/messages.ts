@@ -1,5 +1,5 @@
 // The messages between a leader and the worker that runs its large programs. They hold only data that can be cloned between threads.
-import type { Lookups } from '@quorate/redis-commands'
+import type { Lookups, ProgramEvents } from '@quorate/redis-commands'
 import type {
   ChannelMessage,
   EntryClass,
@@ -32,6 +32,7 @@ export interface LargeJob extends Pick<
   readonly limits: LargeProgramLimits
   readonly collectionBytesMax: number
   readonly lacksFieldExpiry: boolean
+  readonly enabledEvents: number
   /** If true, the worker need not ask for the caller's rights. */
   readonly mayUseAllKeys: boolean
   readonly entryClass: EntryClass | undefined
@@ -63,8 +64,8 @@ export interface LargeWrites extends Omit<ProgramWrites, 'shrinks'> {
   readonly shrinks: Readonly<Record<'all' | 'pinned', boolean>>
 }
 
-export type LargeOutcome =
-  | { readonly type: 'unchanged'; readonly result: ProgramResult; readonly lookups?: Lookups }
+export type LargeOutcome = { readonly lookups?: Lookups; readonly events?: ProgramEvents | undefined } & (
+  | { readonly type: 'unchanged'; readonly result: ProgramResult }
   /** `payload` is the whole log entry. */
   | {
       readonly type: 'changed'
@@ -72,8 +73,8 @@ export type LargeOutcome =
       readonly writes: LargeWrites
       /** Null if the reply stays in the session. `writes` leaves these rows out of its growth. */
       readonly reply: ReplyRows | null
-      readonly lookups?: Lookups
     }
+)
 
 export type ToWorker = { readonly type: 'run'; readonly job: LargeJob } | QueryAnswer
 /** A thread reports the size of its heap with each outcome. */

@@ -57,7 +57,7 @@ export class JobRun {
   readonly #draws: number[] = []
 
   constructor(job: LargeJob, runner: Pick<ProgramRunner, 'run'>) {
-    const { now, attempt, limits, pageBytes, rowBytes, collectionBytesMax, clockLeadMs } = job
+    const { now, attempt, limits, pageBytes, rowBytes, collectionBytesMax, clockLeadMs, enabledEvents } = job
     this.#job = job
     this.#runner = runner
     this.#shard = new RemoteShard(job)
@@ -73,6 +73,7 @@ export class JobRun {
         collectionBytesMax,
         clockLeadMs,
         lacksFieldExpiry: job.lacksFieldExpiry,
+        enabledEvents,
       },
       large: { limits, entryClass: job.entryClass, listKeys: (prefix) => this.#shard.listKeys(prefix) },
     }
@@ -119,9 +120,9 @@ export class JobRun {
 
   *#decide({ outcome, changes }: FinishedRun): Querying<LargeOutcome> {
     const { slot, limits, sessionReplyBytes, collectionBytesMax, body } = this.#job
-    const { reply, lookups = NO_LOOKUPS } = outcome
+    const { reply, events, lookups = NO_LOOKUPS } = outcome
     if (reply.length > limits.replyBytes) return this.#tooLarge('reply_bytes', reply.length)
-    if (changes.length === 0) return { type: 'unchanged', result: replied(reply), lookups }
+    if (changes.length === 0) return { type: 'unchanged', result: replied(reply), lookups, events }
     const { shrinks, ...writes } = writesOf(slot, changes, outcome.reply.length, outcome.removesFirst)
     if (writes.bytes - (isPinnedDatabaseSlot(slot) ? writes.pinnedBytes : 0) > collectionBytesMax)
       return { type: 'unchanged', result: replied(shardTooSmall(collectionBytesMax)) }
@@ -139,6 +140,7 @@ export class JobRun {
       type: 'changed',
       payload,
       lookups,
+      events,
       reply: stored,
       writes: { ...writes, storesValues, shrinks: shrinking },
     }

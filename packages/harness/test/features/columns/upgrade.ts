@@ -8,6 +8,8 @@ import type { Scenario } from '../scenario.ts'
 
 export const upgrade: Column = {
   name: 'upgrade',
+  // The last release cannot store these.
+  rows: /^(?!.*expiring fields)/,
   outcome: 'kept',
   run: async (scenario) => {
     const cluster = await startLastRelease(scenario)

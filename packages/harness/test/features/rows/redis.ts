@@ -129,6 +129,27 @@ function consumerGroup(number: number, length: number): Row {
   }
 }
 
+/** Every field expires, but the key has no deadline. The larger hash has pages. */
+function expiringFields(number: number, length: number): Row {
+  const prefix = `fields-${number}:`
+  const key = `${prefix}hash`
+  const names = Array.from({ length }, (_, at) => `field-${at}`)
+  return {
+    name: `Redis database ${number}, expiring fields, collections`,
+    prefix,
+    write: async (writer) => {
+      const fields = names.flatMap((name) => [name, 'value'])
+      await writer.redis(number).call('HSETEX', key, 'EX', 3_600, 'FIELDS', length, ...fields)
+      return async (app) => {
+        const reader = app.redis(number)
+        const ttls = (await reader.call('HTTL', key, 'FIELDS', length, ...names)) as number[]
+        return [await reader.ttl(key), ttls.filter((ttl) => ttl > 0 && ttl <= 3_601).length]
+      }
+    },
+    outcomes: { kept: [-1, length], lost: [-2, 0] },
+  }
+}
+
 export const redis: readonly Row[] = [
   mark,
   script,
@@ -140,4 +161,6 @@ export const redis: readonly Row[] = [
   collections(16),
   consumerGroup(0, 2),
   consumerGroup(16, 40),
+  expiringFields(0, 2),
+  expiringFields(16, 200),
 ]

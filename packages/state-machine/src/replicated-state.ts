@@ -65,6 +65,8 @@ export interface EntryChange {
   readonly before: EntryContent
   readonly after: EntryContent
   readonly deadlineBefore: number
+  /** Set if `deadlineBefore` is that of a hash's last field, and not the key's own. */
+  readonly wasDeadlineOfField?: true
   /** True if this change belongs to the same `transact` as the previous change. */
   readonly joinsPrevious: boolean
 }

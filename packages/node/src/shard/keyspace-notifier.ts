@@ -5,7 +5,7 @@ import { type EntryChange, keyFromName, type ShardState } from '@quorate/state-m
 import type { Requester } from '../base/requests.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
-import { derivedEventsOf, hadExpired, notificationsOf } from './notifications.ts'
+import { derivedEventsOf, expiryEventsOf, hadExpired, notificationsOf } from './notifications.ts'
 
 const ANY_CHANNEL = keyspaceEvents.keyspace | keyspaceEvents.keyevent
 
@@ -113,7 +113,7 @@ function messagesOf(
     for (let change = changes[at]; change && change.version <= version; change = changes[(at += 1)]) {
       if (events === undefined) add(change.key, derivedEventsOf(change, clock))
       // A program takes an expired key for missing, and so cannot announce its expiry.
-      else if (hadExpired(change, clock)) add(change.key, ['expired'])
+      else if (hadExpired(change, clock)) add(change.key, expiryEventsOf(change))
     }
     for (const { event, name } of events?.list ?? []) add(keyFromName(name), [event])
   }

@@ -5,6 +5,7 @@ import {
   isCollectionHead,
   isLargeValueHead,
   keyspaceEvents,
+  ownDeadlineAt,
   pinnedDatabaseOf,
   pinnedDatabases,
   splitKey,
@@ -17,14 +18,19 @@ import type { EntryChange } from '@quorate/state-machine'
 export const hadExpired = ({ before, deadlineBefore }: EntryChange, clock: number): boolean =>
   before === 'value' && deadlineBefore !== 0 && deadlineBefore <= clock
 
+/** As in Redis, a hash whose last field expires is deleted. */
+export const expiryEventsOf = ({ wasDeadlineOfField }: EntryChange): EventName[] =>
+  wasDeadlineOfField === true ? ['hexpired', 'del'] : ['expired']
+
 /** A fill placeholder is treated as a missing key. */
 export function derivedEventsOf(change: EntryChange, clock: number): EventName[] {
   const { kind, value, before, after, deadline, deadlineBefore } = change
   const hasExpired = hadExpired(change, clock)
   const wasThere = before === 'value' && !hasExpired
-  const events: EventName[] = hasExpired ? ['expired'] : []
+  const events: EventName[] = hasExpired ? expiryEventsOf(change) : []
   if (after !== 'value') return wasThere ? [kind === 'evicted' ? kind : 'del'] : events
-  if (kind === 'redated') return [deadline === 0 ? 'persist' : 'expire']
+  if (kind === 'redated')
+    return [(value === null ? deadline : ownDeadlineAt(deadline, value, 1)) === 0 ? 'persist' : 'expire']
   if (!wasThere) events.push('new')
   // The log does not say which command changed a collection, so it has only the generic events.
   if (value === null || !isCollectionHead(value, 1) || isLargeValueHead(value, 1))

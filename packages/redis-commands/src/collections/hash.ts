@@ -1,4 +1,5 @@
 // A hash as commands see it: without its expired fields, which stay stored until a write purges them.
+import type { EventName } from '../event-names.ts'
 import type { Item, ItemCursor } from '../formats/page.ts'
 import { Collection } from './collection.ts'
 import { Dictionary } from './dictionary.ts'
@@ -20,19 +21,21 @@ export class Hash {
   /** Includes the expired fields. */
   readonly stored: Dictionary
   readonly #host: CollectionHost
+  readonly #name: Buffer
   /** Null while no field has a deadline. */
   #deadlines: FieldDeadlines | null
   /** True once the command has removed expired fields. */
   isPurged = false
 
-  constructor(host: CollectionHost, collection: Collection) {
+  constructor(host: CollectionHost, name: Buffer, collection: Collection) {
     this.stored = new Dictionary(collection)
     this.#host = host
+    this.#name = name
     this.#deadlines = collection.index.length === 0 ? null : new FieldDeadlines(host, collection)
   }
 
   static open(host: CollectionHost, name: Buffer): Hash {
-    return new Hash(host, Collection.open(host, name, 'hash'))
+    return new Hash(host, name, Collection.open(host, name, 'hash'))
   }
 
   get length(): number {
@@ -115,13 +118,14 @@ export class Hash {
     else (this.#deadlines ??= new FieldDeadlines(this.#host, this.stored.collection)).set(names, deadline)
   }
 
-  /** Deletes the key if it has only expired fields left. */
-  save(): void {
+  /** Deletes the key if it has only expired fields left. Announces the purge, if there was one, and then the events. */
+  save(...events: readonly EventName[]): void {
     const { collection } = this.stored
     const summary = this.#deadlines?.summarize()
     if (summary === null) collection.clear()
     else if (summary !== undefined) collection.counters = summary
     collection.save()
+    this.#host.notify(this.#name, ...(this.isPurged ? (['hexpired', ...events] as const) : events))
   }
 
   /** Removes the expired ones of the fields that the command is about to change, and some others. */

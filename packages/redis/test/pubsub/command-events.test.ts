@@ -44,6 +44,19 @@ describe.each([0, 16])('in database %i', (database) => {
     expect(await heard()).toBe('rpush queue, lrem queue, del queue')
   })
 
+  it('an expired field is announced at its purge, and the last one with the deletion of its hash', async () => {
+    const { ask, heard } = await connect(database)
+    await ask('HSETEX {k}e PX 100 FIELDS 2 a 1 b 1', 'HPERSIST {k}e FIELDS 1 b')
+    await ask('EXPIRE {k}e 100')
+    await single.cluster.run(500)
+    await ask('HPEXPIRE {k}e 100 FIELDS 1 b')
+    await ask('PERSIST {k}e')
+    await single.cluster.run(500)
+    expect(await heard()).toBe(
+      'hset e, hexpire e, hpersist e, expire e, hexpired e, hexpire e, persist e, hexpired e, del e',
+    )
+  })
+
   it('a program with too many events announces the final state of its keys', async () => {
     const { ask, heard } = await connect(database)
     const key = `{k}${'n'.repeat(900)}`

@@ -1,9 +1,14 @@
 // Reports the changes that a log entry made, for watchers and keyspace notifications. The report is built only if the host requests it.
-import { isCollectionKey } from '@quorate/protocol'
+import { deadlineSummaryAt, isCollectionKey } from '@quorate/protocol'
 import { contentOf } from '../entries/entry-content.ts'
 import type { EntryFields } from '../entries/entry.ts'
 import type { EntryChange } from '../replicated-state.ts'
 import { type ApplyContext, type HashedKey, unlessFlushed } from './apply-context.ts'
+
+function expiresWithLastField({ value }: EntryFields): boolean {
+  const summary = deadlineSummaryAt(value, 1)
+  return summary !== null && summary.last < summary.own
+}
 
 /**
  * Reports the change that was just made, whose version is `context.lastVersion`. `firstVersion` is the version of the first change in the
@@ -30,6 +35,7 @@ export function reportChange(
     before: before === null ? 'nothing' : contentOf(before.value),
     after: after === null ? 'nothing' : contentOf(after.value),
     deadlineBefore: before?.deadline ?? 0,
+    ...(before !== null && expiresWithLastField(before) ? { wasDeadlineOfField: true } : null),
     joinsPrevious: (changes.at(-1)?.version ?? 0) >= firstVersion,
   })
 }

@@ -2,6 +2,7 @@
 import { mapKeyOf } from '@quorate/protocol'
 import { unsupported } from '../../arguments.ts'
 import type { KeyCommand, KeyCommands } from '../../command.ts'
+import type { EventName } from '../../event-names.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 import { wallTimeOf } from '../../host.ts'
 import type { Unit } from '../../ttl.ts'
@@ -31,6 +32,9 @@ const holds: Readonly<Record<FieldCondition, (old: number, deadline: number) => 
 
 const openHash = (host: CollectionHost, [key = NO_BYTES]: readonly Buffer[]): Hash => Hash.open(host, key)
 
+const eventOf = ({ now }: CollectionHost, deadline: number): EventName =>
+  deadline === Infinity ? 'hpersist' : deadline <= now ? 'hdel' : 'hexpire'
+
 /** Gives the deadline to each field that meets the condition, and returns the replies of HEXPIRE. A repeated name sees its earlier change. */
 function changeDeadlines(
   host: CollectionHost,
@@ -52,7 +56,7 @@ function changeDeadlines(
   })
   if (changed.size > 0) {
     hash.setDeadline([...changed.values()], deadline)
-    hash.save()
+    hash.save(eventOf(host, deadline))
   }
   return replies
 }
@@ -101,8 +105,10 @@ const setAndExpire: Handler = (args, host) => {
     return 0
   if (condition === 'FNX') host.noteClaim(args[0] ?? NO_BYTES)
   hash.set(fields, deadline !== undefined)
-  if (typeof deadline === 'number') hash.setDeadline(names, deadline)
-  hash.save()
+  if (typeof deadline === 'number') {
+    hash.setDeadline(names, deadline)
+    hash.save('hset', eventOf(host, deadline))
+  } else hash.save('hset')
   return 1
 }
 

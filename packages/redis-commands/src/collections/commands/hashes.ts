@@ -17,21 +17,18 @@ const openHash = (host: CollectionHost, key: Buffer = NO_BYTES): Hash => Hash.op
 
 /** HSET and its relatives remove the deadlines of their fields, whereas an increment keeps them. */
 function setFields(
-  host: CollectionHost,
-  key: Buffer | undefined,
   hash: Hash,
   fields: readonly Item[],
   event: 'hset' | 'hincrby' | 'hincrbyfloat' = 'hset',
 ): number {
   const added = hash.set(fields, event !== 'hset')
-  hash.save()
-  host.notify(key, event)
+  hash.save(event)
   return added
 }
 
 function setAll(args: readonly Buffer[], host: CollectionHost, command: string): number {
   const fields = fieldsOf(args, 1, command)
-  return setFields(host, args[0], openHash(host, args[0]), fields)
+  return setFields(openHash(host, args[0]), fields)
 }
 
 const incrementInteger: Handler = ([key, field = NO_BYTES, given = NO_BYTES], host) => {
@@ -42,7 +39,7 @@ const incrementInteger: Handler = ([key, field = NO_BYTES, given = NO_BYTES], ho
     increment,
     old === null ? 0n : (parseLong(old) ?? refuse('ERR hash value is not an integer')),
   )
-  setFields(host, key, hash, [{ key: field, value: Buffer.from(String(sum)) }], 'hincrby')
+  setFields(hash, [{ key: field, value: Buffer.from(String(sum)) }], 'hincrby')
   return sum
 }
 
@@ -65,7 +62,7 @@ const incrementDecimal: Handler = ([key, field = NO_BYTES, given = NO_BYTES], ho
   const old = hash.get(field)
   const value = Buffer.from(formatDecimal(increment + (old === null ? 0n : storedDecimal(old))))
   host.charge(value.length / 8)
-  setFields(host, key, hash, [{ key: field, value }], 'hincrbyfloat')
+  setFields(hash, [{ key: field, value }], 'hincrbyfloat')
   return value
 }
 
@@ -79,16 +76,15 @@ export const hashCommands: KeyCommands = {
     const hash = openHash(host, key)
     if (hash.get(field) !== null) return 0
     host.noteClaim(key)
-    return setFields(host, key, hash, [{ key: field, value }])
+    return setFields(hash, [{ key: field, value }])
   }),
   hincrby: writing(3, 3, incrementInteger),
   hincrbyfloat: writing(3, 3, incrementDecimal),
   hdel: writing(2, Infinity, (args, host) => {
     const hash = openHash(host, args[0])
     const deleted = hash.delete(args.slice(1))
-    if (deleted > 0 || hash.isPurged) hash.save()
-    if (deleted > 0) host.notify(args[0], 'hdel')
-    else host.notify(args[0])
+    if (deleted > 0) hash.save('hdel')
+    else if (hash.isPurged) hash.save()
     return deleted
   }),
   hget: reading(2, 2, ([key, field = NO_BYTES], host) => openHash(host, key).get(field)),

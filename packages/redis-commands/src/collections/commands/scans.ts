@@ -95,7 +95,7 @@ const scan =
     const fitting = Math.min(count, COUNT_MAX, Math.ceil(REPLY_BYTES_TARGET / collection.memberBytes))
     const { members, next } = scanStep(collection, Number(cursor), fitting)
     const live =
-      type === 'hash' ? new Hash(host, collection).withoutExpired(members, ([name]) => name) : members
+      type === 'hash' ? new Hash(host, key, collection).withoutExpired(members, ([name]) => name) : members
     const found = pattern === null ? live : matching(collection, live, pattern)
     return [String(next), hasValues ? (found.flat() as Reply[]) : found.map(([name]) => name)]
   }

@@ -146,8 +146,8 @@ function expectSame(host: MemoryHost, { fields, own }: Model) {
   expect(host.read(bytes(KEY)) !== null).toBe(fields.size > 0)
 }
 
-test('no command shows an expired field or an empty hash, and the key keeps its own deadline', () => {
-  void fc.assert(
+test('no command shows an expired field or an empty hash, and the key keeps its own deadline', async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { minLength: 10, maxLength: 30 }),
       fc.constantFrom(128, 2_048),

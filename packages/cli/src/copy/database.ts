@@ -4,6 +4,7 @@ import type { CallOptions } from '@quorate/inspection'
 import { DATABASES, DATABASES_PER_PORT, prefixOf, storedNumberAdvice } from '@quorate/redis-commands'
 import { limits, slotOf } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
+import { type ClusterShard, shardsOf, slotMapOf } from './cluster-slots.ts'
 import { hashOf } from './key-filter.ts'
 import { disjointPrefixes, isSelected, type PrefixSelection } from './key-selection.ts'
 import { RedisConnection } from './redis-connection.ts'
@@ -30,6 +31,9 @@ const QUORATE_CONNECTIONS = 8
 
 /** Each pipeline has this much room (1 MiB) for short replies, and for those that exceed their estimates. */
 const SPARE_BYTES = 1_048_576
+
+/** The nodes of the Redis Cluster behind each URL, as last seen. They stand in for the node in the URL, which may fail too. */
+const knownNodes = new WeakMap<RedisUrl, readonly RedisUrl[]>()
 
 interface Pipeline {
   readonly commands: RespCommand[]
@@ -101,7 +105,7 @@ export class Database {
   }
 
   async #connect(url: RedisUrl, call: CallOptions): Promise<void> {
-    const seed = await RedisConnection.open(url, call)
+    const seed = await RedisConnection.open(url, call, knownNodes.get(url))
     this.#primaries.push(seed)
     this.#infos = [await readInfo(seed)]
     const mode = this.field('redis_mode')
@@ -111,7 +115,7 @@ export class Database {
         'name the primary; "SENTINEL GET-MASTER-ADDR-BY-NAME NAME" tells its address',
       )
     if (mode === 'cluster') {
-      await this.#connectPrimaries(listOf(await seed.send(['CLUSTER', 'SLOTS'])), url, call)
+      await this.#connectPrimaries(shardsOf(await seed.send(['CLUSTER', 'SLOTS']), url))
       this.#primaries.shift()?.close()
       this.#infos = await Promise.all(this.#primaries.map((primary) => readInfo(primary)))
     }
@@ -137,29 +141,36 @@ export class Database {
   async openForBulk(): Promise<void> {
     while (this.isQuorate && this.#bySlot.length === 0 && this.#others.length < QUORATE_CONNECTIONS) {
       const connection = await untilConnected(() => RedisConnection.open(this.#url, this.#call), this.#call)
+      connection.isQuorate = true
       this.#others.push(connection)
       if (this.number !== 0) await connection.select(this.number)
     }
   }
 
-  async #connectPrimaries(ranges: readonly RespReply[], url: RedisUrl, call: CallOptions): Promise<void> {
-    this.#slotMap = slotMapOf(ranges)
-    const byAddress = new Map<string, RedisConnection>()
-    for (const [first, last, primary] of ranges.map(listOf)) {
-      const [host, port] = listOf(primary)
-      // A node that does not know its own address leaves the host out.
-      const node = { ...url, host: textOf(host ?? '') || url.host, port: Number(port), clusterHost: url.host }
-      let connection = byAddress.get(formatAddress(node))
-      if (connection === undefined) {
-        connection = await RedisConnection.open(node, call)
-        byAddress.set(formatAddress(node), connection)
-        this.#primaries.push(connection)
-      }
-      for (let slot = Number(first); slot <= Math.min(Number(last), limits.slots - 1); slot += 1)
-        this.#bySlot[slot] = connection
+  async #connectPrimaries(shards: readonly ClusterShard[]): Promise<void> {
+    this.#slotMap = slotMapOf(shards)
+    if (!this.isQuorate)
+      knownNodes.set(
+        this.#url,
+        shards.flatMap(({ nodes }) => nodes),
+      )
+    for (const { nodes, ranges } of shards) {
+      const connection = await RedisConnection.open(nodes[0], this.#call)
+      this.#primaries.push(connection)
+      if (!this.isQuorate) connection.findPrimary = () => this.#findPrimary(connection.url, ranges)
+      for (const [first, last] of ranges)
+        for (let slot = first; slot <= Math.min(last, limits.slots - 1); slot += 1)
+          this.#bySlot[slot] = connection
     }
     if (Object.keys(this.#bySlot).length < limits.slots)
       throw new ScanError(`${this.name}: some slots have no node`)
+  }
+
+  /** The old primary is asked first, because the other nodes learn of a planned failover later. */
+  async #findPrimary(old: RedisUrl, ranges: ClusterShard['ranges']): Promise<RedisUrl | undefined> {
+    const node = await RedisConnection.open(old, this.#call, knownNodes.get(this.#url))
+    const reply = await node.send(['CLUSTER', 'SLOTS']).finally(() => node.close())
+    return shardsOf(reply, this.#url).find((shard) => shard.ranges.join() === ranges.join())?.nodes[0]
   }
 
   get primaryUrls(): RedisUrl[] {
@@ -170,7 +181,7 @@ export class Database {
   async hasOtherPrimaries(): Promise<boolean> {
     if (this.#slotMap === null) return false
     return (await this.sendToAll(['CLUSTER', 'SLOTS'])).some(
-      (ranges) => slotMapOf(listOf(ranges)) !== this.#slotMap,
+      (reply) => slotMapOf(shardsOf(reply, this.#url)) !== this.#slotMap,
     )
   }
 
@@ -306,8 +317,7 @@ export class Database {
     for (const connection of this.#primaries)
       for (const prefix of disjointPrefixes(selection)) {
         const match = prefix === '' ? [] : ['MATCH', `${prefix.replaceAll(/[*?[\]\\]/g, String.raw`\$&`)}*`]
-        let cursor = '0'
-        do {
+        for (let cursor: string | null = '0', { url } = connection; cursor !== null;) {
           const [next, keys] = await this.#scanOnce(connection, [
             'SCAN',
             cursor,
@@ -319,11 +329,16 @@ export class Database {
           // Quorate's cluster port lists the slots that a node has had while the socket was open, so a new socket may miss some.
           if (connection.hasReconnected && connection.isQuorate && this.#slotMap !== null)
             return yield* this.#scanAnew(selection, type)
+          // A cursor means nothing to the replica that has taken over, so the scan of these slots begins again.
+          if (connection.url !== url) {
+            ;[cursor, url] = ['0', connection.url]
+            continue
+          }
           // The prefix is checked again, so that a server with other rules for patterns cannot widen what a mirror deletes.
           const selected = textsOf(keys).filter((key) => isSelected({ prefixes: [prefix], excepted }, key))
           yield* batchesOf(selected)
-          cursor = textOf(next)
-        } while (cursor !== '0')
+          cursor = next === '0' ? null : textOf(next)
+        }
       }
   }
 
@@ -355,14 +370,6 @@ export class Database {
     this.#reopened?.then((database) => database.close()).catch(() => null)
   }
 }
-
-/** It leaves out the hosts, which each node may name differently, and the replicas. */
-const slotMapOf = (ranges: readonly RespReply[]): string =>
-  ranges
-    .map(listOf)
-    .map(([first, last, primary]) => JSON.stringify([first, last, listOf(primary).slice(1, 3)]))
-    .toSorted()
-    .join()
 
 /** Splits the keys of one reply to SCAN, which bounds only their number. */
 export function batchesOf(keys: readonly string[]): string[][] {

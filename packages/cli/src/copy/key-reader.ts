@@ -1,12 +1,15 @@
 // Reads batches of the source's keys within a bound on memory: small values together, and each other key in pages.
 import { Semaphore } from '@quorate/runtime'
 import type { Database } from './database.ts'
+import { gatheredBytesOf } from './large-keys.ts'
 import { KeyError, ReplyTooLarge } from './resp.ts'
 import { readSmall, seemsSmall, type SmallKey, type SmallValue } from './small-values.ts'
 import { describeKeys, isExpiring, type SourceKey } from './source-key.ts'
 
 /** What a pass does with the keys. A key that is gone gets no call, and neither does one that fails while it is about to expire. */
 export interface KeyVisitor {
+  /** Called for each key before it is read. */
+  readonly found?: (described: SourceKey) => void
   /** Resolves with the keys that `paged` has to handle after all. */
   small(values: readonly SmallValue[]): Promise<readonly SourceKey[]>
   /** May be repeated after it has thrown a `ReplyTooLarge`. */
@@ -45,6 +48,7 @@ export async function visitKeys(
   const tasks: Promise<unknown>[] = []
   let [group, bytes]: [SmallKey[], number] = [[], 0]
   for (const one of await describeKeys(source, keys, (key, error) => visitor.failed(key, error))) {
+    visitor.found?.(one)
     if (!seemsSmall(one)) tasks.push(visitPaged(one, visitor))
     else {
       group.push(one)
@@ -78,7 +82,7 @@ async function visitPaged(
   bytes: number = described.pageBytes,
 ): Promise<void> {
   try {
-    await budget.run(() => visitor.paged(described), bytes + PAGED_KEY_BYTES)
+    await budget.run(() => visitor.paged(described), bytes + PAGED_KEY_BYTES + gatheredBytesOf(described))
   } catch (error) {
     if (!(error instanceof KeyError)) throw error
     if (error instanceof ReplyTooLarge && described.replyBytesMax < PAGE_REPLY_BYTES_MAX) {

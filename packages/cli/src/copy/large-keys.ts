@@ -2,9 +2,20 @@
 import { SOURCE_PAGE_BYTES } from './page.ts'
 import type { SourceKey } from './source-key.ts'
 
+const HUGE_MEMBERS = 50_000
+/** 3 MiB, with `ELEMENT_BYTES` for each word. The other writes of the shard wait for such a command. */
+const GATHERED_BYTES = 3_145_728
+
 /** Returns true for a key that exceeds a page. */
 export const isLarge = ({ type, length, count }: SourceKey): boolean =>
   length > (type === 'string' ? SOURCE_PAGE_BYTES : count)
+
+/**
+ * Returns the bytes that the writes of one key gather into a single command, or 0. Quorate keeps these types by the hashes of their members,
+ * so each command of a thousand members would rewrite a thousand pages of a huge key. Gathered members share their pages.
+ */
+export const gatheredBytesOf = ({ type, length }: SourceKey): number =>
+  length > HUGE_MEMBERS && ['hash', 'set', 'zset'].includes(type) ? GATHERED_BYTES : 0
 
 export interface MemberCounts {
   /** The members that have been read. */
@@ -29,7 +40,7 @@ export class MemberProgress {
   }
 
   /** Runs `work` with a description of the key that reports its pages. */
-  async track(described: SourceKey, work: (tracked: SourceKey) => Promise<void>): Promise<void> {
+  async track<Result>(described: SourceKey, work: (tracked: SourceKey) => Promise<Result>): Promise<Result> {
     if (described.type === 'string' || !isLarge(described)) return work(described)
     let left = described.length
     const onPage = (members: number): void => {
@@ -41,7 +52,7 @@ export class MemberProgress {
     this.#left += left
     if ((this.#keys += 1) === 1) this.#busySince = performance.now()
     try {
-      await work({ ...described, onPage })
+      return await work({ ...described, onPage })
     } finally {
       this.#left -= left
       if ((this.#keys -= 1) === 0) this.#endedMs += performance.now() - this.#busySince

@@ -1,54 +1,97 @@
-// Finds members that expire by themselves. A copy would make them permanent, and the comparison would not notice.
-import type { Database } from './database.ts'
-import type { PagedKey } from './page.ts'
-import { type RespCommand, KeyError, textOf, textsOf, UnsupportedKey } from './resp.ts'
+// Reads, writes and compares the deadlines of a hash's fields. It also finds the members of a set that expire, which Dragonfly allows.
+//
+// It asks for every hash. INFO counts those with such fields, but a field can get its deadline at any time during the copy.
+import type { SourcePage } from './page.ts'
+import type { RedisConnection } from './redis-connection.ts'
+import { type RespCommand, KeyError, listOf, textOf, textsOf, UnsupportedKey } from './resp.ts'
+import { isExpiring, isSameDeadline, type SourceKey } from './source-key.ts'
+import { bytesOfPage, hashFormat, type ValuePage, writesOfPage } from './value-pages.ts'
 
-/** For each database, whether its server has a command. Each server is asked once, because most have neither of the two commands. */
-const knownCommands = new WeakMap<Database, Map<string | undefined, Promise<boolean>>>()
+/** The deadline of a member that has expired, or was deleted, since it was listed. */
+const GONE = 0
 
-/** Resolves with the command for the deadlines of this type's members, or with null. `key` is any key of the type. */
-export async function memberExpiryCommandOf(
-  source: Database,
-  type: 'hash' | 'set',
-  key: string,
-): Promise<PagedKey['memberExpiryCommand']> {
-  // INFO counts such hashes, but a field can get its deadline at any time during the copy.
-  if (source.isQuorate) return null
-  if (type === 'hash' && (await hasCommand(source, ['HPEXPIRETIME', key, 'FIELDS', '1', 'field'])))
-    return 'HPEXPIRETIME'
-  // Dragonfly has this command instead, and lets the members of sets expire too.
-  return (await hasCommand(source, ['FIELDTTL', key, 'field'])) ? 'FIELDTTL' : null
-}
+/** For each connection, whether its server has a command. It is asked once, because many servers have neither of the two commands. */
+const knownCommands = new WeakMap<RedisConnection, Map<string | undefined, Promise<boolean>>>()
 
-/** @throws UnsupportedKey if one of these fields of a hash, or members of a set, has a deadline. */
-export async function checkMemberExpiry(
-  { source, key, memberExpiryCommand: command }: PagedKey,
-  members: readonly RespCommand[],
-): Promise<void> {
-  if (command === null || members.length === 0) return
+/** Resolves with the deadline of each member in ms since 1970, or with null if no member has one. */
+export async function readDeadlines(
+  server: RedisConnection,
+  { key, type }: SourceKey,
+  { members }: ValuePage,
+): Promise<(number | null)[] | null> {
   const names = members.map(([name = '']) => name)
-  const times =
-    command === 'HPEXPIRETIME'
-      ? textsOf(await source.send([command, key, 'FIELDS', String(names.length), ...names]))
-      : (await source.pipeline(names.map((name) => [command, key, name]))).map(textOf)
-  if (times.some((time) => Number(time) >= 0))
-    throw new UnsupportedKey(
-      `Quorate does not support the expiry of single ${members[0]?.length === 2 ? 'fields' : 'members'}`,
-    )
+  const deadlinesOf = (times: string[], convert: (time: number) => number): (number | null)[] | null =>
+    times.every((time) => time === '-1')
+      ? null
+      : times.map(Number).map((time) => (time === -1 ? null : time < 0 ? GONE : convert(time)))
+  if (type === 'hash' && (await hasFieldExpiry(server, key)))
+    return deadlinesOf(textsOf(await server.send(['HPEXPIRETIME', key, ...fieldsArguments(names)])), Number)
+  // Dragonfly has this command instead, which tells the seconds that are left.
+  if (server.isQuorate || !(await hasCommand(server, ['FIELDTTL', key, 'field']))) return null
+  const replies = await server.pipeline(names.map((name) => ['FIELDTTL', key, name]))
+  return deadlinesOf(replies.map(textOf), (seconds) => Date.now() + 1_000 * seconds)
 }
 
-function hasCommand(source: Database, example: RespCommand): Promise<boolean> {
-  const [name, key = ''] = example
-  const known = knownCommands.get(source) ?? new Map<string | undefined, Promise<boolean>>()
-  const answer =
-    known.get(name) ??
-    source
-      .nodeOf(key)
-      .pipeline([example])
-      // Any other error comes again when the caller sends the command.
-      .then(
-        ([reply]) => !(reply instanceof KeyError && reply.isGeneric(/unknown|unsupported|not supported/i)),
-      )
-  knownCommands.set(source, known.set(name, answer))
-  return answer
+export async function hashPage(described: SourceKey, page: ValuePage): Promise<SourcePage> {
+  const deadlines = await readDeadlines(described.source, described, page)
+  const fields = page.members.map((words, at) => ({ words, deadline: deadlines?.[at] ?? null }))
+  const present = fields.filter(({ deadline }) => deadline !== GONE)
+  const expiring = present.filter(({ deadline }) => deadline !== null)
+  return {
+    members: fields.length,
+    bytes: bytesOfPage(page),
+    hasDeadlines: expiring.length > 0,
+    writes: (name) => [
+      ...writesOfPage(hashFormat, { ...page, members: present.map(({ words }) => words) }, name),
+      ...[...Map.groupBy(expiring, ({ deadline }) => String(deadline))].map(([time, group]) => [
+        'HPEXPIREAT',
+        name,
+        time,
+        ...fieldsArguments(group.map(({ words: [field = ''] }) => field)),
+      ]),
+    ],
+    difference: async (target) => {
+      const [values, others] = await Promise.all([
+        target.send(page.check, 2 * described.replyBytesMax).then(listOf),
+        readDeadlines(target, described, page),
+      ])
+      for (const [at, { words, deadline }] of fields.entries()) {
+        if (isExpiring(deadline)) continue
+        if (values[at] !== words[1]) return hashFormat.part
+        if (!isSameDeadline(deadline, others?.[at] ?? null)) return 'deadlines of fields'
+      }
+      return null
+    },
+  }
+}
+
+/** @throws UnsupportedKey if the target would make the fields of this page permanent. */
+export async function checkFieldExpiry(
+  page: SourcePage,
+  target: RedisConnection,
+  key: string,
+): Promise<void> {
+  if (page.hasDeadlines === true && !(await hasFieldExpiry(target, key)))
+    throw new UnsupportedKey('some of its fields expire, and the target lacks HPEXPIREAT and HPEXPIRETIME')
+}
+
+/** @throws UnsupportedKey if a member of this page of a set has a deadline. */
+export async function checkMemberExpiry(described: SourceKey, page: ValuePage): Promise<void> {
+  const deadlines = await readDeadlines(described.source, described, page)
+  if (deadlines?.some((deadline) => deadline !== null && deadline !== GONE) === true)
+    throw new UnsupportedKey('Quorate does not support the expiry of single members')
+}
+
+const fieldsArguments = (names: readonly string[]): string[] => ['FIELDS', String(names.length), ...names]
+
+const hasFieldExpiry = (server: RedisConnection, key: string): Promise<boolean> =>
+  hasCommand(server, ['HPEXPIRETIME', key, ...fieldsArguments(['field'])])
+
+function hasCommand(server: RedisConnection, example: RespCommand): Promise<boolean> {
+  const known = knownCommands.getOrInsertComputed(server, () => new Map())
+  return known.getOrInsertComputed(example[0], async () => {
+    const [reply] = await server.pipeline([example])
+    // Any other error comes again when the caller sends the command.
+    return !(reply instanceof KeyError && reply.isGeneric(/unknown|unsupported|not supported/i))
+  })
 }

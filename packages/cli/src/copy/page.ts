@@ -8,6 +8,8 @@ export interface SourcePage {
   readonly members: number
   /** The size of its data. */
   readonly bytes: number
+  /** True if it has fields that expire. */
+  readonly hasDeadlines?: boolean
   /** Returns the commands that add this page to `key`, after all earlier pages. */
   writes(key: string, target: { readonly isBeforeRedis7: boolean }): RespCommand[]
   /** Resolves with the name of a part that differs in the target's key of the same name, or with null. */
@@ -23,8 +25,6 @@ export interface PagedKey {
   readonly count: number
   /** A longer reply to the read of a page is discarded. */
   readonly replyBytesMax: number
-  /** The command that tells the deadlines of members, or null if none of them can have one. */
-  readonly memberExpiryCommand: 'HPEXPIRETIME' | 'FIELDTTL' | null
   /** Called with the number of members in each page that has been handled. */
   readonly onPage?: (members: number) => void
 }
@@ -45,11 +45,14 @@ const CHANGED = 'it changed while it was read'
 
 export const changedWhileRead = (): KeyError => new KeyError(CHANGED)
 
-/** A key that another program deletes or replaces between two reads causes an error of the server. */
+/**
+ * A key that another program deletes or replaces between two reads causes an error of the source. A stream that has got entries since its
+ * header was read makes the target refuse the header's counters.
+ */
 export const isChangeError = (error: KeyError): boolean =>
   error.message === CHANGED ||
   (['WRONGTYPE', 'NOGROUP'].includes(error.code) && error.message !== taggedEntry.text) ||
-  error.isGeneric(/no such key/i)
+  error.isGeneric(/no such key|XSETID is smaller/i)
 
 /** Quorate names the limit in its error. These limits concern the key, whereas the others concern one call. */
 const LIMIT_OF_KEY = /\(limit: (?:collection|member|value)_bytes\)/

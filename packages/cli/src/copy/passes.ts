@@ -4,16 +4,17 @@
 // discarded, although the source has built it. A key is skipped if its smallest reply exceeds 64 MiB, or if its length changes while it is
 // read. The comparison allows deadlines to differ by 2 s, and the delivery times of pending entries by 10 s. Redis 6 has no place for a
 // stream's `entries-added` and `entries-read`.
-import { KeySet, limits, mapKeyOf } from '@quorate/protocol'
+import { KeyMap, KeySet, limits, mapKeyOf } from '@quorate/protocol'
 import { kindOfKey } from './client-lock.ts'
 import type { Database } from './database.ts'
 import { KeyFilter } from './key-filter.ts'
 import { forEachBatch, type KeyVisitor, visitKeys } from './key-reader.ts'
 import type { PrefixSelection } from './key-selection.ts'
-import { MemberProgress } from './large-keys.ts'
+import { isLarge, MemberProgress } from './large-keys.ts'
+import { checkFieldExpiry } from './member-expiry.ts'
 import { isChangeError, isUnsupported } from './page.ts'
 import { differenceOf, pagesOf } from './paged-key.ts'
-import { bytesOf, KeyError } from './resp.ts'
+import { bytesOf, KeyError, nullForKeyError } from './resp.ts'
 import { compareSmall, type SmallValue, writeSmall } from './small-values.ts'
 import { describeKeys, isExpiring, type SourceKey } from './source-key.ts'
 import { bytesNeeded } from './target-checks.ts'
@@ -74,6 +75,14 @@ export interface PassObserver {
   }
 }
 
+/** What an update has found at the source. */
+export interface UpdatedKeys {
+  /** The keys that the source has. The type is null if a key could not be described. */
+  readonly types: ReadonlyMap<string, string | null>
+  /** The hashes and large keys that needed no write. */
+  readonly equal: ReadonlySet<string>
+}
+
 export const noCounts = (): CopyCounts => ({
   copied: 0,
   bytes: 0,
@@ -98,6 +107,12 @@ const SHOWN_BYTES = 60
 
 export const shortName = (key: string): string =>
   key.length > limits.keyBytes ? `${key.slice(0, SHOWN_BYTES)}...` : key
+
+const IDLE_VISITOR: KeyVisitor = {
+  small: async () => [],
+  paged: async () => undefined,
+  failed: () => undefined,
+}
 
 const skippedName = (database: number, key: string): string => `${database}:${mapKeyOf(bytesOf(key))}`
 
@@ -142,8 +157,10 @@ export class Passes {
         this.#countCopied(pair, described, bytes)
         this.addedBytes += bytesNeeded(1, described.key.length + bytes)
       })
-      if (!replaces) return this.#compare(pair, await this.#countExisting(pair, present), 'skipped')
-      const equal = mirrors ? await this.#findEqual(pair, present) : new Set()
+      if (!replaces)
+        return this.#visit(pair, await this.#countExisting(pair, present), this.#comparer(pair, 'skipped'))
+      const equal = new KeySet<string>()
+      if (mirrors) await this.#visit(pair, present, this.#unlessEqual(pair, equal, IDLE_VISITOR))
       const answers = await Promise.all(present.map((key) => this.#mayReplace(pair, key)))
       const unlocked = present.filter((_, at) => answers[at] !== null)
       return this.#measure(pair, unlocked, (described, bytes) => {
@@ -158,20 +175,25 @@ export class Passes {
     const { replaces, mirrors } = this.#options
     return this.#forEachBatch(pair, async (keys) => {
       if (mirrors) return this.#mirror(pair, keys, isTargetEmpty)
-      if (replaces || isTargetEmpty) return this.#write(pair, keys, replaces)
+      if (replaces || isTargetEmpty) return this.#visit(pair, keys, this.#writer(pair, replaces))
       const [present, absent] = await this.#splitByPresence(pair, keys)
-      await Promise.all([this.#countExisting(pair, present), this.#write(pair, absent, false)])
+      await Promise.all([
+        this.#countExisting(pair, present),
+        this.#visit(pair, absent, this.#writer(pair, false)),
+      ])
     })
   }
 
   async #mirror(pair: DatabasePair, keys: readonly string[], isTargetEmpty: boolean): Promise<void> {
-    const equal = isTargetEmpty ? new Set() : await this.#findEqual(pair, keys)
-    const unequal = keys.filter((key) => !equal.has(key))
-    this.counts.existing += equal.size
-    for (const key of keys) this.listed?.add(pair.source.number, key)
-    for (const key of unequal) this.#unequal?.add(pair.source.number, key)
+    const equal = new KeySet<string>()
     // A database that looks empty may hold locks, and a conditional write spares them without a question for each key.
-    await this.#write(pair, unequal, !(isTargetEmpty && pair.target.isQuorate))
+    const writer = this.#writer(pair, !(isTargetEmpty && pair.target.isQuorate))
+    await this.#visit(pair, keys, isTargetEmpty ? writer : this.#unlessEqual(pair, equal, writer))
+    this.counts.existing += equal.size
+    for (const key of keys) {
+      this.listed?.add(pair.source.number, key)
+      if (!equal.has(key)) this.#unequal?.add(pair.source.number, key)
+    }
   }
 
   /** A mirror does not read a key again that it has just found equal, and only asks whether a later write has evicted it. */
@@ -192,16 +214,27 @@ export class Passes {
         this.listed?.add(number, key)
         this.#unequal?.add(number, key)
       }
-      await this.#compare(pair, others, 'different')
+      await this.#visit(pair, others, this.#comparer(pair, 'different'))
     })
   }
 
-  /** Mirrors keys that the source has, and compares those that it has written. */
-  async update(pair: DatabasePair, keys: readonly string[]): Promise<void> {
-    const equal = await this.#findEqual(pair, keys)
-    const unequal = keys.filter((key) => !equal.has(key))
-    await this.#write(pair, unequal, true)
-    await this.#compare(pair, unequal, 'different')
+  /** Writes the keys that the source has, and compares them. A small value is read only once for both. */
+  async update(pair: DatabasePair, keys: readonly string[]): Promise<UpdatedKeys> {
+    const [types, equal] = [new KeyMap<string, string | null>(), new KeySet<string>()]
+    const [writer, comparer] = [this.#writer(pair, true), this.#comparer(pair, 'different')]
+    const both: KeyVisitor = {
+      found: ({ key, type }) => types.set(key, type),
+      small: (values) => writer.small(values).then(() => comparer.small(values)),
+      paged: (described) => writer.paged(described).then(() => comparer.paged(described)),
+      failed: (key, error) => {
+        if (!types.has(key)) types.set(key, null)
+        writer.failed(key, error)
+      },
+    }
+    // A reported key is rarely equal, unless one of its fields has expired. A large key is much faster to compare than to write.
+    const mayBeEqual = (described: SourceKey): boolean => described.type === 'hash' || isLarge(described)
+    await this.#visit(pair, keys, this.#unlessEqual(pair, equal, both, mayBeEqual))
+    return { types, equal }
   }
 
   /** Returns true if the scans of a mirror have certainly missed a key that the source had all along. */
@@ -225,7 +258,7 @@ export class Passes {
     const { follower } = this.#observer
     const paged = async (described: SourceKey): Promise<void> => {
       if (described.type === 'stream') follower?.sawStream(described.key)
-      if (follower?.postpones(described) !== true) await this.members.track(described, visitor.paged)
+      if (follower?.postpones(described) !== true) await visitor.paged(described)
     }
     return visitKeys(source, keys, { ...visitor, paged })
   }
@@ -268,30 +301,41 @@ export class Passes {
     }
   }
 
-  /** A key that fails is not equal, and fails again when it is written. */
-  async #findEqual(pair: DatabasePair, keys: readonly string[]): Promise<Set<string>> {
-    const equal = new KeySet<string>()
+  /** Adds the keys that the target has already to `equal`, and leaves the others to `next`. A key that fails is not equal. */
+  #unlessEqual(
+    pair: DatabasePair,
+    equal: Set<string>,
+    next: KeyVisitor,
+    mayBeEqual: (described: SourceKey) => boolean = () => true,
+  ): KeyVisitor {
     const add = (described: SourceKey): void => {
       equal.add(described.key)
       this.#noteQueue(pair, described)
     }
-    await this.#visit(pair, keys, {
+    const isEqual = async (described: SourceKey): Promise<boolean> =>
+      mayBeEqual(described) && (await this.#differenceOf(pair, described)) === null
+    return {
+      ...next,
       small: async (values) => {
-        const areEqual = await compareSmall(values, pair.target)
-        for (const [at, { described }] of values.entries()) if (areEqual[at] === true) add(described)
-        return []
+        const compared = values.filter(({ described }) => mayBeEqual(described))
+        const areEqual = await compareSmall(compared, pair.target)
+        for (const [at, { described }] of compared.entries()) if (areEqual[at] === true) add(described)
+        return next.small(values.filter(({ described }) => !equal.has(described.key)))
       },
       paged: async (described) => {
-        if ((await differenceOf(described, pair.target)) === null) add(described)
+        if ((await isEqual(described).catch(nullForKeyError)) === true) add(described)
+        else await next.paged(described)
       },
-      failed: () => undefined,
-    })
-    return equal
+    }
+  }
+
+  #differenceOf({ target }: DatabasePair, described: SourceKey): Promise<string | null> {
+    return this.members.track(described, (tracked) => differenceOf(tracked, target))
   }
 
   /** A key that cannot be read counts as `failure`. */
-  #compare(pair: DatabasePair, keys: readonly string[], failure: Failure): Promise<void> {
-    return this.#visit(pair, keys, {
+  #comparer(pair: DatabasePair, failure: Failure): KeyVisitor {
+    return {
       small: async (values) => {
         const areEqual = await compareSmall(values, pair.target)
         // Comparing in pages tells what differs.
@@ -300,15 +344,15 @@ export class Passes {
         return others.map(({ described }) => described)
       },
       paged: async (described) => {
-        const difference = await differenceOf(described, pair.target)
+        const difference = await this.#differenceOf(pair, described)
         if (difference === null) this.counts.identical += 1
         else if (!isExpiring(described.deadline)) this.#fail(pair, described.key, 'different', difference)
       },
       failed: (key, error) => this.failed(pair, key, failure, error),
-    })
+    }
   }
 
-  #write(pair: DatabasePair, keys: readonly string[], replaces: boolean): Promise<void> {
+  #writer(pair: DatabasePair, replaces: boolean): KeyVisitor {
     const count = (described: SourceKey, bytes: number | null): void => {
       if (bytes === null) this.counts.existing += 1
       else this.#countCopied(pair, described, bytes)
@@ -321,7 +365,7 @@ export class Passes {
         else if (!isExpiring(described.deadline)) this.failed(pair, described.key, 'skipped', result)
       }
     }
-    return this.#visit(pair, keys, {
+    return {
       small: async (values) => {
         if (!replaces || !this.#sparesLocks(pair)) await writeAll(values, replaces)
         else {
@@ -341,10 +385,11 @@ export class Passes {
       },
       paged: async (described) => {
         const overwrites = replaces && (await this.#mayReplace(pair, described.key))
-        if (overwrites !== null) count(described, await writeKey(described, pair.target, overwrites))
+        if (overwrites === null) return
+        count(described, await this.members.track(described, (one) => writeKey(one, pair.target, overwrites)))
       },
       failed: (key, error) => this.failed(pair, key, 'skipped', error),
-    })
+    }
   }
 
   #measure(
@@ -356,20 +401,24 @@ export class Passes {
       this.neededBytes += bytesNeeded(1, described.key.length + bytes)
       measured(described, bytes)
     }
+    const addPages = async (described: SourceKey): Promise<void> => {
+      let bytes = 0
+      try {
+        for await (const page of pagesOf(described)) {
+          await checkFieldExpiry(page, pair.target.nodeOf(described.key), described.key)
+          bytes += page.bytes
+        }
+      } catch (error) {
+        if (!(error instanceof KeyError && isChangeError(error))) throw error
+      }
+      add(described, bytes)
+    }
     return this.#visit(pair, keys, {
       small: async (values) => {
         for (const { described, bytes } of values) add(described, bytes)
         return []
       },
-      paged: async (described) => {
-        let bytes = 0
-        try {
-          for await (const page of pagesOf(described)) bytes += page.bytes
-        } catch (error) {
-          if (!(error instanceof KeyError && isChangeError(error))) throw error
-        }
-        add(described, bytes)
-      },
+      paged: (described) => this.members.track(described, addPages),
       failed: (key, error) => this.failed(pair, key, 'skipped', error),
     })
   }

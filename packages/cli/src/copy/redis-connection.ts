@@ -8,10 +8,21 @@ import { RedisSocket } from './redis-socket.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
 import { KeyError, type RespCommand, type RespReply } from './resp.ts'
 import { checkSameProcess, type Info, readInfo } from './server-info.ts'
-import { Backoff, isConnectionFailure, isTransient, placesToRepeat } from './transient-failures.ts'
+import {
+  Backoff,
+  isConnectionFailure,
+  isTransient,
+  placesToRepeat,
+  SocketError,
+} from './transient-failures.ts'
+
+const isRedirection = (reply: RespReply): boolean => reply instanceof KeyError && reply.code === 'MOVED'
 
 export class RedisConnection {
-  readonly url: RedisUrl
+  /** It changes only with a failover. */
+  url: RedisUrl
+  /** Set by the owner for a primary of a Redis Cluster. It resolves with the node that has all the primary's slots now, if there is one. */
+  findPrimary: (() => Promise<RedisUrl | undefined>) | null = null
   /** Set by the owner, from the reply to INFO. */
   isQuorate = false
   /** Set by the owner for a server that can lose its keys in a restart. A new socket must then reach the same process. */
@@ -32,9 +43,19 @@ export class RedisConnection {
     this.#socket = socket
   }
 
-  /** Makes one attempt, so that a wrong address fails at once. */
-  static async open(url: RedisUrl, call: CallOptions): Promise<RedisConnection> {
-    return new RedisConnection(url, call, await RedisSocket.open(url, call))
+  /** Tries each server once, so that a wrong address fails at once. Rejects with the error of the first. */
+  static async open(
+    url: RedisUrl,
+    call: CallOptions,
+    others: readonly RedisUrl[] = [],
+  ): Promise<RedisConnection> {
+    try {
+      return new RedisConnection(url, call, await RedisSocket.open(url, call))
+    } catch (error) {
+      const [next, ...rest] = others
+      if (next === undefined || !isConnectionFailure(error)) throw error
+      return RedisConnection.open(next, call, rest).catch(() => Promise.reject(error))
+    }
   }
 
   get writeRefusal(): KeyError | null {
@@ -85,25 +106,40 @@ export class RedisConnection {
 
   async #attempt(commands: readonly RespCommand[], bytesMax?: number): Promise<readonly RespReply[] | Error> {
     try {
-      if (this.#socket.hasFailed && !this.#isClosed)
-        await (this.#reconnecting ??= this.#reconnect().finally(() => (this.#reconnecting = null)))
-      return await this.#socket.pipeline(commands, bytesMax)
+      if (this.#socket.hasFailed && !this.#isClosed) await this.#renew()
+      const socket = this.#socket
+      const replies = await socket.pipeline(commands, bytesMax)
+      // After a planned failover, the old primary keeps its connections, and redirects.
+      if (this.findPrimary === null || !replies.some(isRedirection)) return replies
+      await this.#renew()
+      return this.#socket === socket
+        ? replies
+        : new SocketError(`${formatAddress(this.url)} is a new primary`)
     } catch (error) {
       if (!isConnectionFailure(error) || this.#isClosed || this.#call.signal.aborted) throw error
       return error
     }
   }
 
+  #renew(): Promise<void> {
+    return (this.#reconnecting ??= this.#reconnect().finally(() => (this.#reconnecting = null)))
+  }
+
   async #reconnect(): Promise<void> {
-    const socket = await RedisSocket.open(this.url, this.#call, this.#database)
+    const url = (await this.findPrimary?.()) ?? this.url
+    const isFailover = formatAddress(url) !== formatAddress(this.url)
+    if (!isFailover && !this.#socket.hasFailed) return
+    const socket = await RedisSocket.open(url, this.#call, this.#database)
     try {
-      if (this.firstInfo !== null)
-        checkSameProcess(this.url, this.firstInfo, await readInfo(socket, ['server']))
+      if (isFailover) [this.firstInfo, this.url] = [await readInfo(socket, ['server']), url]
+      else if (this.firstInfo !== null)
+        checkSameProcess(url, this.firstInfo, await readInfo(socket, ['server']))
     } catch (error) {
       socket.close()
       throw error
     }
     this.hasReconnected = true
+    this.#socket.close()
     this.#socket = socket
     if (this.#isClosed) socket.close()
   }

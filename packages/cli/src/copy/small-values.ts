@@ -1,8 +1,9 @@
 // Reads, compares and writes many keys in one pipeline each. It takes the values that fit into one page.
 import { isLockSized } from '@quorate/redis-commands'
 import type { Database } from './database.ts'
-import { checkMemberExpiry } from './member-expiry.ts'
+import { readDeadlines } from './member-expiry.ts'
 import { SOURCE_PAGE_BYTES } from './page.ts'
+import type { RedisConnection } from './redis-connection.ts'
 import { ELEMENT_BYTES } from './reply-parser.ts'
 import { bytesOf, type RespCommand, KeyError, nullForKeyError, orKeyError, type RespReply } from './resp.ts'
 import { deadlineCommand, deadlineOf, isSameDeadline, ESTIMATE_FACTOR, type SourceKey } from './source-key.ts'
@@ -25,7 +26,7 @@ export const seemsSmall = (one: SourceKey): one is SmallKey =>
   one.pageBytes <= SOURCE_PAGE_BYTES &&
   (one.type === 'string' || one.length <= one.count)
 
-/** Resolves with null for a key that is larger than it seemed, has changed, or fails. Reading it in pages shows which. */
+/** Resolves with null for a key that is larger than it seemed, has members that expire, has changed, or fails. Its pages show which. */
 export async function readSmall(source: Database, keys: readonly SmallKey[]): Promise<(SmallValue | null)[]> {
   const replies = await source.pipeline(
     keys.map(({ key, format, count, pageBytes }) => ({
@@ -41,12 +42,8 @@ export async function readSmall(source: Database, keys: readonly SmallKey[]): Pr
     )
     if (page instanceof KeyError || page.next !== null || page.members.length === 0) return null
     if (described.type !== 'string' && page.members.length !== described.length) return null
-    if (described.memberExpiryCommand !== null)
-      checks.push(
-        checkMemberExpiry(described, page.members).catch(
-          (error: unknown) => (values[at] = nullForKeyError(error)),
-        ),
-      )
+    if (described.type === 'hash' || described.type === 'set')
+      checks.push(isPermanent(described.source, described, page).then((yes) => yes || (values[at] = null)))
     const bytes = bytesOfPage(page)
     return bytes > SOURCE_PAGE_BYTES ? null : { described, page, bytes }
   })
@@ -54,9 +51,16 @@ export async function readSmall(source: Database, keys: readonly SmallKey[]): Pr
   return values
 }
 
+/** Resolves with false if a member has a deadline, or if the server does not tell. */
+const isPermanent = (server: RedisConnection, described: SourceKey, page: ValuePage): Promise<boolean> =>
+  readDeadlines(server, described, page).then(
+    (deadlines) => deadlines === null,
+    (error: unknown) => nullForKeyError(error) ?? false,
+  )
+
 /** Resolves with true for each value that the target has with the same deadline. An error counts as a difference. */
 export async function compareSmall(values: readonly SmallValue[], target: Database): Promise<boolean[]> {
-  const replies = await target.pipeline(
+  const reading = target.pipeline(
     values.map(({ described: { key, type, lengthCommand }, page, bytes }) => ({
       key,
       bytesMax: ESTIMATE_FACTOR * (bytes + page.members.length * ELEMENT_BYTES),
@@ -68,7 +72,12 @@ export async function compareSmall(values: readonly SmallValue[], target: Databa
       ],
     })),
   )
+  const checks = values.map(({ described, page }) =>
+    described.type === 'hash' ? isPermanent(target.nodeOf(described.key), described, page) : true,
+  )
+  const [replies, arePermanent] = await Promise.all([reading, Promise.all(checks)])
   return values.map(({ described, page }, at) => {
+    if (arePermanent[at] !== true) return false
     const [time, contents = null, length] = replies[at] ?? []
     const isEqual = orKeyError(() => {
       const deadline = deadlineOf(target, time)

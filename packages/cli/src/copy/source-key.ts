@@ -1,7 +1,6 @@
 // Learns the types, deadlines and sizes of keys, so that the copy can plan its reads within a bound on memory.
 import { limits } from '@quorate/protocol'
 import type { Database } from './database.ts'
-import { memberExpiryCommandOf } from './member-expiry.ts'
 import { SOURCE_PAGE_BYTES, type PagedKey } from './page.ts'
 import { ELEMENT_BYTES } from './reply-parser.ts'
 import { type RespCommand, KeyError, orKeyError, type RespReply, textOf, UnsupportedKey } from './resp.ts'
@@ -72,19 +71,10 @@ export async function describeKeys(
     if (one instanceof KeyError) failed(key, one)
     else if (one !== null) typed.push(one)
   }
-  const expiryCommandOf = async (type: 'hash' | 'set'): Promise<PagedKey['memberExpiryCommand']> => {
-    const example = typed.find((one) => one.type === type)
-    return example === undefined ? null : memberExpiryCommandOf(database, type, example.key)
-  }
-  const [sizes, hash, set] = await Promise.all([
-    database.pipeline(typed.map((one) => ({ key: one.key, commands: sizeCommands(one) }))),
-    expiryCommandOf('hash'),
-    expiryCommandOf('set'),
-  ])
+  const sizes = await database.pipeline(typed.map((one) => ({ key: one.key, commands: sizeCommands(one) })))
   const described: SourceKey[] = []
   for (const [at, one] of typed.entries()) {
-    const expiryCommand = one.type === 'hash' ? hash : one.type === 'set' ? set : null
-    const planned = orKeyError(() => plan(database, one, sizes[at] ?? [], expiryCommand))
+    const planned = orKeyError(() => plan(database, one, sizes[at] ?? []))
     if (planned instanceof KeyError) failed(one.key, planned)
     else described.push(planned)
   }
@@ -112,7 +102,6 @@ function plan(
   database: Database,
   { key, type, deadline, lengthCommand, format }: TypedKey,
   [lengthReply, usage]: readonly RespReply[],
-  memberExpiryCommand: PagedKey['memberExpiryCommand'],
 ): SourceKey {
   const length = Number(textOf(lengthReply))
   if (type === 'string' && length > STRING_BYTES_MAX)
@@ -122,19 +111,7 @@ function plan(
   const count = type === 'string' ? 1 : Math.min(PAGE_MEMBERS_MAX, Math.ceil(SOURCE_PAGE_BYTES / memberBytes))
   const pageBytes = type === 'string' ? length : Math.ceil(memberBytes * Math.min(count, length))
   const [source, replyBytesMax] = [database.nodeOf(key), ESTIMATE_FACTOR * pageBytes + SPARE_BYTES]
-  return {
-    source,
-    key,
-    type,
-    deadline,
-    lengthCommand,
-    format,
-    length,
-    count,
-    pageBytes,
-    replyBytesMax,
-    memberExpiryCommand,
-  }
+  return { source, key, type, deadline, lengthCommand, format, length, count, pageBytes, replyBytesMax }
 }
 
 /** The type of a missing key is `none`. */

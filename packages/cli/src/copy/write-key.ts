@@ -4,8 +4,11 @@
 // repeat finds that name taken, and has only written into a key of its own, which it deletes. An attempt that arrives after later ones
 // can leave a temporary key behind, which expires. The comparison finds the errors in a reply that was lost.
 import type { Database } from './database.ts'
+import { gatheredBytesOf } from './large-keys.ts'
+import { checkFieldExpiry } from './member-expiry.ts'
 import { SOURCE_PAGE_BYTES } from './page.ts'
 import { differenceOf, pagesOf } from './paged-key.ts'
+import { ELEMENT_BYTES } from './reply-parser.ts'
 import { type RespCommand, KeyError, listOf, type RespReply, sizeOf } from './resp.ts'
 import type { SourceKey } from './source-key.ts'
 import { temporaryKeyFor } from './temporary-key.ts'
@@ -28,10 +31,11 @@ export async function writeKey(
   target: Database,
   replaces: boolean,
 ): Promise<number | null> {
-  const temporary = new TemporaryKey(target, described.key)
+  const temporary = new TemporaryKey(target, described)
   let bytes = 0
   try {
     for await (const page of pagesOf(described)) {
+      await checkFieldExpiry(page, target.nodeOf(described.key), described.key)
       bytes += page.bytes
       await temporary.add(page.writes(PLACEHOLDER, target))
     }
@@ -39,8 +43,9 @@ export async function writeKey(
   } catch (error) {
     if (!(error instanceof KeyError)) throw error
     await temporary.delete()
-    // The repeat of a rename that had succeeded finds no temporary key either.
-    if (error instanceof TemporaryKeyGone && (await differenceOf(described, target)) === null) return bytes
+    // The repeat of a rename that had succeeded finds no temporary key either, and a hash is gone once all its fields have expired.
+    const isGone = error instanceof TemporaryKeyGone || error.isGeneric(/no such key/i)
+    if (isGone && (await differenceOf(described, target)) === null) return bytes
     throw error
   }
 }
@@ -49,24 +54,30 @@ class TemporaryKey {
   #name: string
   readonly #key: string
   readonly #target: Database
-  #queued: RespCommand[] = []
+  readonly #gatheredBytes: number
+  #queued: string[][] = []
   #queuedBytes = 0
   /** If true, the key has been created, and has a time to live. */
   #exists = false
 
-  constructor(target: Database, key: string) {
+  constructor(target: Database, described: SourceKey) {
     this.#target = target
-    this.#key = key
-    this.#name = temporaryKeyFor(key, target.slotPrefix)
+    this.#key = described.key
+    this.#gatheredBytes = gatheredBytesOf(described)
+    this.#name = temporaryKeyFor(described.key, target.slotPrefix)
   }
 
   async add(commands: readonly RespCommand[]): Promise<void> {
     for (const command of commands) {
-      const bytes = sizeOf(command)
+      const bytes = sizeOf(command) + (this.#gatheredBytes > 0 ? command.length * ELEMENT_BYTES : 0)
       const isFull =
-        this.#queuedBytes + bytes > SOURCE_PAGE_BYTES || this.#queued.length >= MULTI_COMMANDS_MAX
+        this.#queuedBytes + bytes > (this.#gatheredBytes || SOURCE_PAGE_BYTES) ||
+        this.#queued.length >= MULTI_COMMANDS_MAX
       if (isFull && this.#queued.length > 0) await this.#flush()
-      this.#queued.push(command)
+      const last = this.#queued.at(-1)
+      const isGathered = this.#gatheredBytes > 0 && command[0] === last?.[0] && command[0] !== 'HPEXPIREAT'
+      if (isGathered) for (const word of command.slice(2)) last?.push(word)
+      else this.#queued.push([...command])
       this.#queuedBytes += bytes
     }
   }

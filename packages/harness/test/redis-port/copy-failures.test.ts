@@ -103,6 +103,35 @@ test.each([
   expect(await runCopy(`${from}/1`, `${target.url}/1`)).toMatchObject(expected)
 })
 
+test('a scan at the cluster port begins again after a lost connection, because a new one may list other slots', async () => {
+  const redis = source.db(0, source.clusterPort)
+  await Promise.all(['a', 'b', 'c'].map((key) => redis.set(key, 1)))
+  let [resumptions, isCopying] = [0, false]
+  // The copy lists the target just before it lists the source.
+  const to = await startProxy(target.port, { SCAN: (_, forward) => ((isCopying = true), forward()) })
+  const from: string = await startProxy(source.clusterPort, {
+    CLUSTER: () => [['0', '16383', ['127.0.0.1', new URL(from).port]]],
+    SCAN: ([cursor], forward) => {
+      if (cursor === 'rest') return (resumptions += 1) === 1 ? disconnect() : ['0', []]
+      return isCopying && resumptions === 0 ? ['rest', []] : forward()
+    },
+  })
+  expect(await runCopy(from, to, '--db', '0')).toMatchObject({ code: 0, copied: 3 })
+  expect(resumptions).toBe(2)
+})
+
+test('a stream that gets an entry while it is copied has changed, and has not failed', async () => {
+  const redis = source.db(1)
+  await redis.xadd('stream', '1-1', 'job', 'x')
+  const from = await startProxy(source.port, {
+    XRANGE: async (_, forward) => (await redis.xadd('stream', 'MAXLEN', 1, '*', 'job', 'x'), forward()),
+  })
+  expect(await openTerminal().type('copy', from, target.url)).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/XSETID is smaller.*hint: stop all writers/s),
+  })
+})
+
 test('the summary tells the keys that can never be copied from those that failed', async () => {
   await source.db(1).mset('json', 1, 'secret', 2, 'hidden', 3)
   const from = await startProxy(source.port, {

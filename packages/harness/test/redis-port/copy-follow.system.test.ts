@@ -1,8 +1,10 @@
 // `quorate copy --follow` with Debian's redis-server (docs/correctness.md, rule 44).
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Cluster, Redis } from 'ioredis'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { freePort } from '../../../cli/test/support/shell.ts'
+import type { RespReply } from '../../../cli/src/copy/resp.ts'
 import { redisPackage } from '../../src/real/redis-comparison/redis-server.ts'
 import {
   send,
@@ -15,6 +17,7 @@ import {
 } from '../support/copy-servers.ts'
 import { SeededRandom } from '../../src/shared/seeded-random.ts'
 import { contentsOf } from '../support/database-contents.ts'
+import { startProxy } from '../support/redis-proxy.ts'
 import { runCopy, startFollowing } from '../support/run-copy.ts'
 import { INSTALL_MS_MAX, skipWithout } from '../support/skip.ts'
 
@@ -71,6 +74,66 @@ function writeAtRandom(
   return redis.call(name, ...args).catch(() => null)
 }
 
+test('the last step finds the changes that Redis does not report, and reads no key or entry that has not changed', async () => {
+  const [source, target] = [await startRedis(), await startQuorate()]
+  await send(source.redis, 'HSET idle field value')
+  for (const key of ['read', 'claimed', 'acked', 'same'])
+    await send(
+      source.redis,
+      `XADD ${key} 1-1 job x\nXADD ${key} 2-1 job x\nXGROUP CREATE ${key} all 0\nXREADGROUP GROUP all ada COUNT 1 STREAMS ${key} >`,
+    )
+  const copy = await startFollowing(source.url, target.url)
+  const hscans = await callsOf(source, 'hscan')
+  await send(
+    source.redis,
+    `XREADGROUP GROUP all ada STREAMS read >
+    XCLAIM claimed all ada 0 1-1 RETRYCOUNT 7
+    XACK acked all 1-1
+    SELECT 1
+    XGROUP CREATE new all 0 MKSTREAM`,
+  )
+  const monitor = await source.redis.monitor()
+  onTestFinished(() => monitor.disconnect())
+  const ranges = new Set<string>()
+  monitor.on('monitor', (_, [name, key = '']: string[]) => name === 'XRANGE' && ranges.add(key))
+  expect(await copy.end()).toMatchObject({ code: 0, copied: 9 })
+  expect([await callsOf(source, 'hscan'), [...ranges].toSorted()]).toEqual([
+    hscans,
+    ['acked', 'claimed', 'new', 'read'],
+  ])
+  await expectEqual(source, target)
+})
+
+test.each([
+  ['a flush', 'MULTI\nFLUSHDB\nSET new 1\nEXEC', { copied: 4, deleted: 2 }],
+  ['SWAPDB', 'SWAPDB 0 1', { copied: 6, deleted: 3 }],
+  [
+    'a lost connection',
+    'MULTI\nCLIENT KILL TYPE pubsub\nSET a changed\nDEL b\nEXEC',
+    { copied: 4, deleted: 1 },
+  ],
+])('after %s, all keys are compared again, and the counts go on', async (_, lines, counts) => {
+  const [source, target] = [await startRedis(), await startQuorate()]
+  await send(source.redis, 'SELECT 1\nSET c 1\nSELECT 0\nMSET a 1 b 1')
+  const copy = await startFollowing(source.url, target.url)
+  await send(source.redis, lines)
+  expect(await copy.end()).toMatchObject({ code: 0, ...counts })
+  await expectEqual(source, target)
+})
+
+test('it deletes nothing in a database whose source looks empty, although a key of that name changes in another', async () => {
+  const [source, target] = [await startRedis(), await startQuorate()]
+  await target.redis.set('user', 'ada')
+  const copy = await startFollowing(source.url, target.url, '--db', '5:0')
+  await source.redis.set('user', 'bob')
+  expect(await copy.end()).toMatchObject({
+    code: 1,
+    deleted: 0,
+    mirrorFailures: [expect.stringContaining('looks empty')],
+  })
+  expect(await target.redis.get('user')).toBe('ada')
+})
+
 test.each(['from', 'to'])(
   'after random writes before and during a copy %s Redis, the target equals the source',
   async (direction) => {
@@ -104,49 +167,6 @@ test('a Redis Cluster is followed at each primary, also after a slot has moved',
   expect(await contentsOf(target.redis)).toEqual(await contentsOf(cluster))
 })
 
-test('the last step finds the changes that Redis does not report, and reads no key or entry that has not changed', async () => {
-  const [source, target] = [await startRedis(), await startQuorate()]
-  await send(source.redis, 'HSET idle field value')
-  for (const key of ['read', 'claimed', 'acked', 'same'])
-    await send(
-      source.redis,
-      `XADD ${key} 1-1 job x\nXADD ${key} 2-1 job x\nXGROUP CREATE ${key} all 0\nXREADGROUP GROUP all ada COUNT 1 STREAMS ${key} >`,
-    )
-  const copy = await startFollowing(source.url, target.url)
-  const hscans = await callsOf(source, 'hscan')
-  await send(
-    source.redis,
-    `XREADGROUP GROUP all ada STREAMS read >
-    XCLAIM claimed all ada 0 1-1 RETRYCOUNT 7
-    XACK acked all 1-1
-    SELECT 1
-    XGROUP CREATE new all 0 MKSTREAM`,
-  )
-  const monitor = await source.redis.monitor()
-  onTestFinished(() => monitor.disconnect())
-  const ranges = new Set<string>()
-  monitor.on('monitor', (_, [name, key = '']: string[]) => name === 'XRANGE' && ranges.add(key))
-  expect(await copy.end()).toMatchObject({ code: 0, copied: 9 })
-  expect([await callsOf(source, 'hscan'), [...ranges].toSorted()]).toEqual([
-    hscans,
-    ['acked', 'claimed', 'new', 'read'],
-  ])
-  await expectEqual(source, target)
-})
-
-test.each([
-  ['a flush', 'MULTI\nFLUSHDB\nSET new 1\nEXEC'],
-  ['SWAPDB', 'SWAPDB 0 1'],
-  ['a lost connection', 'MULTI\nCLIENT KILL TYPE pubsub\nSET a changed\nDEL b\nEXEC'],
-])('after %s, all keys are compared again', async (_, lines) => {
-  const [source, target] = [await startRedis(), await startQuorate()]
-  await send(source.redis, 'SELECT 1\nSET c 1\nSELECT 0\nMSET a 1 b 1')
-  const copy = await startFollowing(source.url, target.url)
-  await send(source.redis, lines)
-  expect(await copy.end()).toMatchObject({ code: 0 })
-  await expectEqual(source, target)
-})
-
 test.each([
   ['writes the same value', 'SET key 1', 'the key key has changed'],
   ['pushes and pops', 'MULTI\nRPUSH queue job\nLPOP queue\nEXEC', 'the key queue has come and gone'],
@@ -157,6 +177,55 @@ test.each([
   const copy = await startFollowing(source.url, target.url, '--timeout', '2s')
   keepSending(() => send(source.redis, lines))
   expect(await copy.end()).toMatchObject({ code: 1, mirrorFailures: [expect.stringContaining(reason)] })
+})
+
+test('it exits 1 while a program creates and deletes keys, although more keys than that expire', async () => {
+  const [source, target] = [await startRedis(), await startQuorate()]
+  await source.redis.set('app:stays', 1)
+  const copy = await startFollowing(source.url, target.url, '--prefix', 'app:', '--timeout', '2s')
+  keepSending(() => send(source.redis, 'SET other 1 PX 1\nMULTI\nSET app:lock 1\nDEL app:lock\nEXEC'))
+  expect(await copy.end()).toMatchObject({ mirrorFailures: [expect.stringContaining('come and gone')] })
+})
+
+test('it exits 1 while a program creates and deletes keys that it never uses again', async () => {
+  const [source, target] = [await startRedis(), await startQuorate()]
+  await source.redis.set('stays', 1)
+  const copy = await startFollowing(source.url, target.url, '--timeout', '2s')
+  let count = 0
+  keepSending(() =>
+    source.redis
+      .multi()
+      .set(`lock:${(count += 1)}`, 1)
+      .del(`lock:${count}`)
+      .exec(),
+  )
+  expect(await copy.end()).toMatchObject({ mirrorFailures: [expect.stringContaining('further writes')] })
+})
+
+test('writes to a database that is not followed are no writers', async () => {
+  const [source, target] = [await startRedis(), await startQuorate()]
+  await send(source.redis, 'SET stays 1\nSELECT 1')
+  keepSending(() => source.redis.incr('other'))
+  const copy = await startFollowing(source.url, target.url, '--db', '0')
+  expect(await copy.end()).toMatchObject({ code: 0, err: expect.not.stringContaining('waiting') })
+})
+
+test('it says that it has caught up only when it is at most a second behind, and reads a reported key once', async () => {
+  const [source, target] = [await startRedis(), await startQuorate()]
+  await source.redis.set('key', 0)
+  // The first two writes are slow, and the key changes during each.
+  const slowly = async (forward: () => Promise<RespReply>): Promise<RespReply> => {
+    await Promise.all([source.redis.incr('key'), sleep(1_200)])
+    await source.redis.config('RESETSTAT')
+    return forward()
+  }
+  const to = await startProxy(target.port, {
+    MSETNX: (_, forward) => slowly(forward),
+    SET: ([, value], forward) => (value === '1' ? slowly(forward) : forward()),
+  })
+  await startFollowing(source.url, to)
+  expect(await target.redis.get('key')).toBe('2')
+  expect([await callsOf(source, 'type'), await callsOf(source, 'get')]).toEqual([1, 1])
 })
 
 test('keys that expire, and writes outside the selection, are no writers', async () => {
@@ -197,19 +266,6 @@ test('only the keys that still fail at the end count', async () => {
   await source.redis.del(gone)
   const refusals = [{ key: expect.stringMatching(/^bbb/) }]
   expect(await copy.end()).toMatchObject({ code: 1, skipped: 1, unsupported: 1, refusals })
-})
-
-test('it deletes nothing in a database whose source looks empty, although a key of that name changes in another', async () => {
-  const [source, target] = [await startRedis(), await startQuorate()]
-  await target.redis.set('user', 'ada')
-  const copy = await startFollowing(source.url, target.url, '--db', '5:0')
-  await source.redis.set('user', 'bob')
-  expect(await copy.end()).toMatchObject({
-    code: 1,
-    deleted: 0,
-    mirrorFailures: [expect.stringContaining('looks empty')],
-  })
-  expect(await target.redis.get('user')).toBe('ada')
 })
 
 test('the last step restores a key that an evicting target has lost', async () => {

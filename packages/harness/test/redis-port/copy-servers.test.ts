@@ -114,26 +114,28 @@ test('a target that counts 0 keys is searched for keys that the source lacks, an
   })
 })
 
-test.each<[string, Overrides, string[]]>([
-  ['HPEXPIRETIME', { HPEXPIRETIME: ([key]) => [key === 'expiring' ? '4000000000000' : '-1'] }, ['expiring']],
-  ['FIELDTTL', { FIELDTTL: ([, member]) => (member === 'token' ? '60' : '-1') }, ['expiring', 'tokens']],
-  ['neither command', {}, []],
-])(
-  'members that expire are found at a source that does not count them, and has %s',
-  async (_, overrides, skipped) => {
-    const redis = source.db(0)
-    await Promise.all([
-      redis.hset('expiring', 'token', 1),
-      redis.hset('lasting', 'name', 1),
-      redis.sadd('tokens', 'other', 'token'),
-    ])
-    const result = await copyFrom({ ...infoWith('db0:keys=3,expires=0'), ...overrides }, '--db', '0')
-    expect(result).toMatchObject({
-      code: Math.min(1, skipped.length),
-      skipped: skipped.length,
-      identical: 3 - skipped.length,
+test('a set whose members expire, as in Dragonfly, can never be copied', async () => {
+  await Promise.all([source.db(0).sadd('tokens', 'other', 'token'), source.db(0).sadd('lasting', 'name')])
+  const FIELDTTL: Overrides[string] = ([, member]) => (member === 'token' ? '60' : '-1')
+  expect(await copyFrom({ ...infoWith(), FIELDTTL }, '--db', '0')).toMatchObject({ code: 1, unsupported: 1 })
+  expect(await target.db(0).keys('*')).toEqual(['lasting'])
+})
+
+test.each([[[]], [['--check']]])(
+  'with the flags %j, a target without the commands refuses only the hashes whose fields expire',
+  async (flags) => {
+    await Promise.all([source.db(0).hset('expiring', 'token', 1), source.db(0).hset('lasting', 'name', 1)])
+    const HPEXPIRETIME: Overrides[string] = ([key]) => [key === 'expiring' ? '4000000000000' : '-1']
+    const from = await startProxy(source.port, { ...infoWith('db0:keys=2,subexpiry=0'), HPEXPIRETIME })
+    expect(
+      await runCopy(from, await startProxy(target.port, infoWith()), '--db', '0', ...flags),
+    ).toMatchObject({
+      code: 1,
+      copied: 1,
+      unsupported: 1,
+      refusals: [{ key: 'expiring', reason: expect.stringContaining('lacks HPEXPIREAT') }],
     })
-    expect(await target.db(0).exists('none', ...skipped)).toBe(0)
+    expect(await target.db(0).exists('expiring')).toBe(0)
   },
 )
 

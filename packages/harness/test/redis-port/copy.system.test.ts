@@ -152,6 +152,17 @@ test('a copy over TLS needs the right authority and password, and prints no pass
   expect(await runCopy(`rediss://127.0.0.1:${tlsPort}`, to, ...ca)).toMatchObject({ code: 0, identical: 1 })
 })
 
+test('the members of a huge sorted set are written by few commands', async () => {
+  const [source, target] = [await startRedis(), await startRedis()]
+  await source.redis.eval(
+    "for at = 1, 100000 do redis.call('ZADD', 'board', at % 999, 'player:' .. at) end",
+    0,
+  )
+  expect(await runCopy(source.url, target.url)).toMatchObject({ code: 0, identical: 1 })
+  expect(await target.redis.zcard('board')).toBe(100_000)
+  expect(await target.redis.info('commandstats')).toContain('cmdstat_zadd:calls=2,')
+})
+
 test('a user without a password in the URL reaches a server that needs none', async () => {
   const { url, redis } = await startRedis()
   await redis.set('key', 'value')

@@ -3,6 +3,7 @@
 // Tracking needs no setting at the source, unlike keyspace notifications, and managed servers allow it, unlike PSYNC. It names no database,
 // and says nothing of consumer groups or of SWAPDB, which `source-activity.ts` finds instead.
 import type { CallOptions } from '@quorate/inspection'
+import { KeySet } from '@quorate/protocol'
 import { HintedError } from '../../exit-code.ts'
 import { disjointPrefixes, isSelected, type PrefixSelection } from '../key-selection.ts'
 import { RedisSocket } from '../redis-socket.ts'
@@ -15,6 +16,8 @@ import { BoundedKeys } from './bounded-keys.ts'
 const CHANNEL = '__redis__:invalidate'
 
 export class TrackingFeed {
+  /** The keys of `changed` that were reported more than once. Emptying the feed begins a new set. */
+  repeated: Set<string> = new KeySet()
   readonly #selection: PrefixSelection
   readonly #sockets: RedisSocket[] = []
   readonly #loss = new AbortController()
@@ -59,12 +62,14 @@ export class TrackingFeed {
   take(): string[] {
     const keys = [...this.changed.keys()]
     for (const key of keys) this.#changed.delete(key)
+    this.repeated = new KeySet()
     return keys
   }
 
   /** Call it before a pass over all keys. */
   clear(): void {
     this.#changed.clear()
+    this.repeated = new KeySet()
     this.#wasFlushed = false
   }
 
@@ -82,7 +87,8 @@ export class TrackingFeed {
     if (keys === null) this.#wasFlushed = true
     else
       for (const key of textsOf(keys))
-        if (isSelected(this.#selection, key) && !isTemporaryKey(key))
+        if (this.changed.has(key)) this.repeated.add(key)
+        else if (isSelected(this.#selection, key) && !isTemporaryKey(key))
           this.#changed.add(key, performance.now())
   }
 }

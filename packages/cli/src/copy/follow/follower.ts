@@ -39,6 +39,10 @@ const PAUSE_MS = 100
 /** The pause before a new feed. The nodes of a cluster can disagree about its slots for a while. */
 const RESTART_PAUSE_MS = 1_000
 
+/** The copy has caught up once it is at most this far behind, and has fallen behind again beyond ten times as much. */
+const CAUGHT_UP_MS = 1_000
+const BEHIND_MS = 10 * CAUGHT_UP_MS
+
 export class Follower {
   /** The latest mirror of all keys. */
   mirror: { readonly run: DatabaseCopy; readonly passes: Passes } | null = null
@@ -49,8 +53,9 @@ export class Follower {
   #feed: TrackingFeed | null = null
   /** By the address of each primary of the source. */
   readonly #firstInfos = new Map<string, Info>()
-  /** The counts of all passes so far. They go on changing while their passes run. */
-  readonly #allCounts: CopyCounts[] = []
+  /** The counts of the passes that `mirror` and `#synchronizer` have replaced. */
+  readonly #earlier = noCounts()
+  #isCaughtUp = false
   /** The time at which the last step gives up, on the clock of `performance.now`. Null until that step begins. */
   #givesUpAt: number | null = null
 
@@ -70,8 +75,8 @@ export class Follower {
   /** Writes and deletions count for the whole command, and failures only if they are left. The other counts are the latest mirror's. */
   get counts(): CopyCounts {
     const counts = { ...(this.mirror?.passes.counts ?? noCounts()), skipped: 0, unsupported: 0, different: 0 }
-    for (const name of ['copied', 'bytes', 'deleted'] as const)
-      counts[name] = this.#allCounts.reduce((sum, one) => sum + one[name], 0)
+    addChanges(counts, this.#earlier)
+    addChanges(counts, this.#synchronizer?.passes.counts)
     for (const failure of this.failures) countFailure(counts, failure)
     return counts
   }
@@ -105,16 +110,16 @@ export class Follower {
     if (synchronizer === null || feed === null || mirror === null) return 'connecting'
     if (synchronizer.isMirroring) return progressLine(mirror.run.step, mirror.passes, now)
     const { inProgress, backlog, passes } = synchronizer
-    const since = inProgress?.since ?? feed.changed.values().next().value ?? now
     const failures = backlog.lastingFailures()
     const [failure] = failures
     const parts = [
-      `${pluralize(feed.changed.size + (inProgress?.keys ?? 0), 'key')} and ${humanDuration(now - since)} behind`,
+      `${pluralize(feed.changed.size + (inProgress?.keys ?? 0), 'key')} and ${humanDuration(synchronizer.lagMs(now))} behind`,
       backlog.waitingKeys > 0 && `${pluralize(backlog.waitingKeys, 'large key')} left for later`,
       passes.members.counts.left > 0 && `${pluralize(passes.members.counts.left, 'member')} to go`,
       failure !== undefined && `${failures.length} failed, such as ${shown(failure.key)}: ${failure.reason}`,
     ]
-    return `${this.#givesUpAt === null ? 'following' : 'ending'}: ${parts.filter((part) => part !== false).join(', ')}`
+    const step = this.#givesUpAt === null ? (this.#isCaughtUp ? 'following' : 'catching up') : 'ending'
+    return `${step}: ${parts.filter((part) => part !== false).join(', ')}`
   }
 
   get #hasTimedOut(): boolean {
@@ -149,12 +154,13 @@ export class Follower {
 
   #synchronizerOf(ends: Ends, source: Database, feed: TrackingFeed): Synchronizer {
     const onMirror = (run: DatabaseCopy, passes: Passes): void => {
+      addChanges(this.#earlier, this.mirror?.passes.counts)
       this.mirror = { run, passes }
-      this.#allCounts.push(passes.counts)
     }
+    addChanges(this.#earlier, this.#synchronizer?.passes.counts)
     this.#feed = feed
+    this.#isCaughtUp = false
     this.#synchronizer = new Synchronizer({ ...this.#deps, ends, source, feed, onMirror })
-    this.#allCounts.push(this.#synchronizer.passes.counts)
     return this.#synchronizer
   }
 
@@ -163,13 +169,25 @@ export class Follower {
     await synchronizer.round()
     const reason = synchronizer.endsWithMirror
     if (reason !== null) say(`the last step will compare all keys again, because ${reason}`)
-    if (!ending.aborted)
-      say('following the changes; to end, stop all writers, and then press Ctrl-C or send SIGTERM')
     while (!ending.aborted) {
+      this.#noteLag(synchronizer)
       await sleep(PAUSE_MS, null, { signal })
       await synchronizer.round()
     }
     await this.#end(synchronizer)
+  }
+
+  /** Tells the user when to stop the writers. Their downtime would otherwise include all that has piled up during a mirror. */
+  #noteLag(synchronizer: Synchronizer): void {
+    const wasCaughtUp = this.#isCaughtUp
+    const lagMs = this.#feed?.isIncomplete === true ? Infinity : synchronizer.lagMs(performance.now())
+    this.#isCaughtUp = lagMs <= (wasCaughtUp ? BEHIND_MS : CAUGHT_UP_MS)
+    if (wasCaughtUp || !this.#isCaughtUp) return
+    const { waitingKeys } = synchronizer.backlog
+    const exception = waitingKeys > 0 ? ` except for ${pluralize(waitingKeys, 'large key')}` : ''
+    this.#deps.say(
+      `caught up${exception}, and following the changes; to end, stop all writers, and then press Ctrl-C or send SIGTERM`,
+    )
   }
 
   /** A thorough attempt can take long, so after a write the next one waits for a quiet second. */
@@ -186,4 +204,8 @@ export class Follower {
       hasSaid = true
     }
   }
+}
+
+function addChanges(sum: CopyCounts, more: CopyCounts = noCounts()): void {
+  for (const name of ['copied', 'bytes', 'deleted'] as const) sum[name] += more[name]
 }

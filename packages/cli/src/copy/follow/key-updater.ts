@@ -12,8 +12,12 @@ import { haveEqualGroups } from '../stream-pages.ts'
 import { askSource, isImpossible } from '../sweep.ts'
 
 export interface KeyUpdate {
-  /** A key that has changed otherwise than by expiring, or null. */
+  /** A key that has changed otherwise than by expiring, and is no hash; or null. */
   written: string | null
+  /** A hash that the source has, or that was deleted in the target; or null. The expiry of a field is reported like a write. */
+  hash: string | null
+  /** Such a hash that was not found equal, or null. */
+  unequalHash: string | null
   /** The keys that no followed database of the source has. */
   readonly absent: Set<string>
 }
@@ -61,28 +65,16 @@ export class KeyUpdater {
   }
 
   async update(keys: readonly string[]): Promise<KeyUpdate> {
-    const update: KeyUpdate = { written: null, absent: new KeySet(keys) }
+    const update: KeyUpdate = { written: null, hash: null, unequalHash: null, absent: new KeySet(keys) }
     for (const pair of this.#pairs.values())
       await forEachBatch(chunksOf(keys), async (batch) => {
-        const answers = await askSource(pair.source, batch)
-        for (const [at, key] of batch.entries()) {
-          const answer = answers[at]
-          if (answer instanceof KeyError) this.#passes.failed(pair, key, 'skipped', answer)
-          if (answer === false) continue
+        const { types, equal } = await this.#passes.update(pair, batch)
+        for (const [key, type] of types) {
           update.absent.delete(key)
-          update.written = key
+          noteChange(update, key, type, equal.has(key))
         }
-        await Promise.all([
-          this.#passes.update(
-            pair,
-            batch.filter((_, at) => answers[at] === true),
-          ),
-          this.#delete(
-            pair,
-            batch.filter((key, at) => answers[at] === false && !isImpossible(key)),
-            update,
-          ),
-        ])
+        const gone = batch.filter((key) => !types.has(key) && !isImpossible(key))
+        await this.#delete(pair, gone, update)
       })
     return update
   }
@@ -130,7 +122,7 @@ export class KeyUpdater {
         const [type, deadline] = headerOf(target, headers[at] ?? [])
         if (type === 'none' || !this.mayDelete) return
         if (target.isQuorate && (await kindOfKey(target, key)) !== 'data') return
-        if (!isExpiring(deadline)) update.written = key
+        if (!isExpiring(deadline)) noteChange(update, key, type, false)
         const deleted = Number(await target.nodeOf(key).send(['DEL', key]))
         this.#passes.counts.deleted += deleted
       } catch (error) {
@@ -140,6 +132,12 @@ export class KeyUpdater {
     }
     await Promise.all(keys.map(deleteOne))
   }
+}
+
+function noteChange(update: KeyUpdate, key: string, type: string | null, isEqual: boolean): void {
+  if (type !== 'hash') update.written = key
+  else if (isEqual) update.hash = key
+  else update.hash = update.unequalHash = key
 }
 
 function* chunksOf(keys: readonly string[]): Generator<string[]> {

@@ -11,8 +11,12 @@ export interface SourceActivity {
   /** XGROUP CREATE can create a stream without any report. */
   readonly groupCreations: number
   readonly swaps: number
-  /** The keys that have expired, or null if the source does not tell. */
-  readonly expiries: number | null
+  /** The fields of hashes that have expired. This and the next two figures are NaN if the source cannot tell, so no comparison holds. */
+  readonly fieldExpiries: number
+  /** The changes since the last save. Expiry does not count. */
+  readonly writes: number
+  /** It changes with each save. */
+  readonly savedAt: number
   /** The databases that hold keys. */
   readonly databases: readonly number[]
 }
@@ -26,9 +30,10 @@ const GROUP_CREATION = /^xgroup(?:\|create)?$/
 export async function readActivity(source: Database): Promise<SourceActivity> {
   const read = async (section: string): Promise<Info[]> =>
     (await source.info(section).catch(nullForKeyError)) ?? []
-  const [commands, stats, keyspaces] = await Promise.all([
+  const [commands, stats, saves, keyspaces] = await Promise.all([
     read('commandstats'),
     read('stats'),
+    read('persistence'),
     read('keyspace'),
   ])
   const rows = commands.flatMap((info) => [...info]).filter(([field]) => field.startsWith(PREFIX))
@@ -38,13 +43,23 @@ export async function readActivity(source: Database): Promise<SourceActivity> {
         .filter(([field]) => name.test(field.slice(PREFIX.length)))
         .map(([, value]) => (numberIn(value, 'calls') ?? 0) - (numberIn(value, 'failed_calls') ?? 0)),
     )
-  const expiries = sumOf(stats.map((info) => Number(info.get('expired_keys'))))
+  // A node of Quorate counts only for itself, and a replica gets its primary's expiries as deletions.
+  const figureOf = (infos: readonly Info[], field: (info: Info) => string | undefined): number =>
+    infos.length === 0 || source.isQuorate || source.isReplica
+      ? Number.NaN
+      : sumOf(infos.map(field).map(Number))
   return {
     hasStatistics: rows.length > 0,
     streamCalls: callsOf(STREAM_CHANGE),
     groupCreations: callsOf(GROUP_CREATION),
     swaps: callsOf(/^swapdb$/),
-    expiries: stats.length === 0 || Number.isNaN(expiries) ? null : expiries,
+    // Valkey has its own name, and a server with neither has no such fields.
+    fieldExpiries: figureOf(
+      stats,
+      (info) => info.get('expired_subkeys') ?? info.get('expired_fields') ?? '0',
+    ),
+    writes: figureOf(saves, (info) => info.get('rdb_changes_since_last_save')),
+    savedAt: figureOf(saves, (info) => info.get('rdb_last_save_time')),
     databases: databasesIn(keyspaces),
   }
 }

@@ -8,12 +8,12 @@ import { DatabaseCopy, type Ends, type Mapping } from '../copy-databases.ts'
 import type { Database } from '../database.ts'
 import { isLarge } from '../large-keys.ts'
 import { type CopyOptions, type PassObserver, Passes } from '../passes.ts'
-import { shown } from '../sweep.ts'
 import { mayEvict } from '../target-checks.ts'
 import { KeyBacklog } from './backlog.ts'
 import type { TrackingFeed } from './change-feed.ts'
 import { KeyUpdater, type KeyUpdate } from './key-updater.ts'
 import { readActivity, type SourceActivity } from './source-activity.ts'
+import { writerIn } from './writers.ts'
 
 export interface SynchronizerDeps {
   /** Its signal must be aborted with that of the feed. */
@@ -45,8 +45,6 @@ export class Synchronizer {
   #latest: SourceActivity | null = null
   /** True if the latest mirror has left keys in the target, and some keys had failed. */
   #waitsForFailures = false
-  /** The keys of the latest update that the source lacked. */
-  #absent: ReadonlySet<string> = new Set()
   /** The large keys that the current update may copy. */
   #rested: ReadonlySet<string> | 'all' = 'all'
 
@@ -61,6 +59,11 @@ export class Synchronizer {
 
   get mappings(): Mapping[] {
     return this.#updater.mappings
+  }
+
+  /** Returns the age of the oldest change that has yet to be copied, apart from those in the backlog. */
+  lagMs(now: number): number {
+    return now - (this.inProgress?.since ?? this.#deps.feed.changed.values().next().value ?? now)
   }
 
   /** Why the last step must compare all keys, or null. */
@@ -91,50 +94,42 @@ export class Synchronizer {
    * target equals the source, except for the failures in the backlog and those of the latest mirror.
    */
   async findWriter(isThorough: boolean): Promise<string | null> {
-    const { feed } = this.#deps
+    const { feed, named, options } = this.#deps
     const mirrors = isThorough && this.endsWithMirror !== null
     if (!mirrors) await this.#mirrorIfNeeded()
     const before = await this.#readActivity()
     await feed.catchUp()
     // Each of these three empties the feed at its start, so whatever the feed has afterwards is a write within the second.
     const quietUntil = performance.now() + QUIET_MS
-    if (mirrors) await this.#mirror(before)
+    if (mirrors) await this.#mirror(before, true)
     else if (isThorough) await this.#updateAll(before)
     else await this.#update([], new Set())
     await sleep(Math.max(0, quietUntil - performance.now()), null, this.#deps.ends.call)
     await feed.catchUp()
-    const absentBefore = this.#absent
-    const { written, absent, activity: after } = await this.#update([], new Set())
+    const { repeated } = feed
+    const { activity: after, ...update } = await this.#update([], new Set())
     // An operator may have set an eviction policy meanwhile.
     await Promise.all(this.#updater.targets.map((target) => target.refreshInfos()))
-    if (written !== null) return `the key ${shown(written)} has changed`
     if (feed.isIncomplete || after.swaps !== this.#atMirror?.swaps) return 'a database was flushed or swapped'
-    if (isThorough && !mirrors && this.endsWithMirror !== null) return this.findWriter(true)
-    const hasStreams = this.backlog.streams.entries.size > 0 || this.backlog.streams.hasOverflowed
-    if (
-      after.groupCreations !== before.groupCreations ||
-      (hasStreams && after.streamCalls !== before.streamCalls)
+    const { prefixes, excepted } = options.selection
+    const hasOtherDatabases = after.databases.some(
+      (number) => named?.some(({ from }) => from === number) === false,
     )
-      return 'streams or their groups are in use'
-    // A key expires only once, and each expiry is counted.
-    const [again] =
-      absent.size > this.#expiriesBetween(before, after)
-        ? absent
-        : absent.values().filter((key) => absentBefore.has(key))
-    return again === undefined ? null : `the key ${shown(again)} has come and gone`
+    const writer = writerIn({
+      before,
+      after,
+      update,
+      repeated,
+      hasStreams: this.backlog.streams.entries.size > 0 || this.backlog.streams.hasOverflowed,
+      hasOtherDatabases,
+      isWhole: !hasOtherDatabases && prefixes.length + excepted.length === 0,
+    })
+    const needsMirror = isThorough && !mirrors && this.endsWithMirror !== null
+    return writer === null && needsMirror ? this.findWriter(true) : writer
   }
 
   close(): void {
     this.#updater.close()
-  }
-
-  /** Returns the number of reports that expiry explains, or Infinity if keys of other databases can be among them. */
-  #expiriesBetween(before: SourceActivity, after: SourceActivity): number {
-    const { source, named } = this.#deps
-    const hasOthers =
-      named !== null && after.databases.some((number) => !named.some(({ from }) => from === number))
-    if (hasOthers || source.isQuorate || source.isReplica) return Infinity
-    return before.expiries === null || after.expiries === null ? Infinity : after.expiries - before.expiries
   }
 
   /** A new primary reports nothing to the feed, so a change of a Redis Cluster's slot map ends the feed. */
@@ -150,11 +145,14 @@ export class Synchronizer {
     const isOutdated =
       this.#atMirror === null || this.#deps.feed.isIncomplete || this.#latest?.swaps !== this.#atMirror.swaps
     const mayDeleteNow = this.#waitsForFailures && this.backlog.lastingFailures().length === 0
-    if (isOutdated || mayDeleteNow) await this.#mirror(await this.#readActivity())
+    if (isOutdated || mayDeleteNow) await this.#mirror(await this.#readActivity(), false)
   }
 
-  /** New passes begin each time, because the old ones would skip the keys that they have found equal. */
-  async #mirror(activity: SourceActivity): Promise<void> {
+  /**
+   * New passes begin each time, because the old ones would skip the keys that they have found equal. The last mirror lets no large key
+   * wait, because nothing would come back to a hash that was reported for the expiry of a field.
+   */
+  async #mirror(activity: SourceActivity, isLast: boolean): Promise<void> {
     const { ends, named, options, feed, onMirror } = this.#deps
     this.isMirroring = true
     this.#atMirror = activity
@@ -162,7 +160,7 @@ export class Synchronizer {
     feed.clear()
     const passes = new Passes(
       options,
-      this.#observerWith((key) => feed.changed.has(key)),
+      this.#observerWith((key) => !isLast && feed.changed.has(key)),
     )
     const mirror = new DatabaseCopy(ends, options, passes)
     onMirror(mirror, passes)
@@ -215,7 +213,6 @@ export class Synchronizer {
     if (named === null) await this.#updater.followIfUsed(activity.databases, keys)
     const update = await this.#updateKeys(keys, rested)
     this.inProgress = null
-    this.#absent = update.absent
     return { ...update, activity }
   }
 

@@ -1,0 +1,84 @@
+// `quorate copy` with hashes whose fields expire.
+import { expect, test } from 'vitest'
+import { KeyError, listOf } from '../../../cli/src/copy/resp.ts'
+import { type CopyEnd, useCopyEnds } from '../support/copy-ends.ts'
+import { type Overrides, startProxy } from '../support/redis-proxy.ts'
+import { runCopy } from '../support/run-copy.ts'
+
+let source: CopyEnd
+let target: CopyEnd
+useCopyEnds((...ends) => ([source, target] = ends))
+
+const LATER = Date.now() + 3_600_000
+const copyFrom = (url: string, ...flags: string[]) => runCopy(`${url}/0`, `${target.url}/0`, ...flags)
+const expire = (end: CopyEnd, key: string, field: string, deadline = LATER): Promise<unknown> =>
+  end.db(0).call('HPEXPIREAT', key, deadline, 'FIELDS', 1, field)
+const deadlinesOf = (key: string, ...fields: string[]): Promise<unknown> =>
+  target.db(0).call('HPEXPIRETIME', key, 'FIELDS', fields.length, ...fields)
+/** Matches a time within half a second. */
+const near = (time: number): unknown => expect.closeTo(time, -3)
+const manyFields = Array.from({ length: 1_500 }, (_, at) => [`f${at}`, at]).flat()
+
+test('a copy keeps the deadlines of fields, and that of their key', async () => {
+  await Promise.all([
+    source.db(0).hset('small', 'f0', 1, 'f1', 1, 'f2', 1),
+    source.db(0).hset('large', ...manyFields),
+  ])
+  for (const key of ['small', 'large'])
+    await Promise.all([expire(source, key, 'f0'), expire(source, key, 'f1', LATER + 9_000)])
+  await source.db(0).pexpireat('small', LATER + 5_000)
+  expect(await copyFrom(source.url)).toMatchObject({ code: 0, copied: 2, identical: 2 })
+  for (const key of ['small', 'large'])
+    expect(await deadlinesOf(key, 'f0', 'f1', 'f2')).toEqual([near(LATER), near(LATER + 9_000), -1])
+  expect([await target.db(0).pexpiretime('small'), await target.db(0).pttl('large')]).toEqual([
+    near(LATER + 5_000),
+    -1,
+  ])
+})
+
+test('a deadline or a field that only one side has is a difference, which a mirror corrects', async () => {
+  const keys = ['ours', 'theirs', 'other', 'further']
+  await Promise.all([source, target].flatMap((end) => keys.map((key) => end.db(0).hset(key, 'f', 1))))
+  await Promise.all([
+    ...['ours', 'other', 'further'].map((key) => expire(source, key, 'f')),
+    ...['theirs', 'further'].map((key) => expire(target, key, 'f')),
+    expire(target, 'other', 'f', LATER + 9_000),
+    target.db(0).hset('further', 'g', 1),
+  ])
+  expect(await copyFrom(source.url)).toMatchObject({ code: 1, different: 4 })
+  expect(await copyFrom(source.url, '--mirror')).toMatchObject({ code: 0, copied: 4 })
+  expect([await deadlinesOf('theirs', 'f'), await deadlinesOf('further', 'f', 'g')]).toEqual([
+    [-1],
+    [near(LATER), -2],
+  ])
+})
+
+test('fields that expire during the copy are no change and no difference, also if they are the last', async () => {
+  const redis = source.db(0)
+  await Promise.all([
+    redis.hset('large', ...manyFields),
+    redis.hset('small', 'f0', 1, 'f1', 1),
+    redis.hset('last', 'f0', 1),
+  ])
+  // Redis counts a field until it has removed it. The field f0 expires just after it was listed.
+  const from = await startProxy(source.port, {
+    HLEN: async (_, forward) => String(Number(await forward()) + 1),
+    HPEXPIRETIME: async (args, forward) =>
+      listOf(await forward()).map((time, at) => (args[3 + at] === 'f0' ? '1000' : time)),
+  })
+  expect(await copyFrom(from)).toMatchObject({ code: 0, identical: 3 })
+  expect(await Promise.all(['large', 'small', 'last'].map((key) => target.db(0).hlen(key)))).toEqual([
+    1_499, 1, 0,
+  ])
+})
+
+test('a source that has FIELDTTL instead, as Dragonfly does, gives its fields their deadlines too', async () => {
+  await source.db(0).hset('key', 'token', 1, 'name', 1)
+  const overrides: Overrides = {
+    INFO: () => 'redis_version:7.0.0\r\nredis_mode:standalone\r\nrole:master',
+    HPEXPIRETIME: () => new KeyError('ERR unknown command'),
+    FIELDTTL: ([, field]) => (field === 'token' ? String(Math.round((LATER - Date.now()) / 1_000)) : '-1'),
+  }
+  expect(await copyFrom(await startProxy(source.port, overrides))).toMatchObject({ code: 0, identical: 1 })
+  expect(await deadlinesOf('key', 'token', 'name')).toEqual([expect.closeTo(LATER, -3.5), -1])
+})

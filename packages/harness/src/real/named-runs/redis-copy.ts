@@ -1,6 +1,6 @@
-// Copies keys of all types from redis-server to a node and on to a second redis-server, kills the first copy halfway, and mirrors later changes
+// Copies keys of all types from redis-server to a node and on to a second redis-server, kills the first copy halfway, and follows later changes
 // (docs/guide/redis-copy.md, "Moving from Redis"). The verdict comes from the servers' own digests, and not from the copy's comparison.
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -30,7 +30,7 @@ const CHANGED_EVERY = 101
 export const redisCopy: NamedRun = checkRun({
   name: 'redis-copy',
   about:
-    'time quorate copy from redis-server to a node and back, with one kill -9 and a mirror, and compare the digests',
+    'time quorate copy from redis-server to a node and back, with one kill -9 and with --follow, and compare the digests',
   flags: { keys: count('number of keys', 100_000) },
   packages: redisPackage,
   check: async ({ keys }, directory) => {
@@ -44,15 +44,18 @@ export const redisCopy: NamedRun = checkRun({
     try {
       await fill(source, keys)
       const codes = [
-        await copy(
-          'to Quorate, killed halfway',
-          [first, node],
-          async () => (await middle.dbsize()) > keys / 2,
-        ),
+        await copy('to Quorate, killed halfway', [first, node], async (child) => {
+          if ((await middle.dbsize()) > keys / 2) child.kill('SIGKILL')
+        }),
         await copy('to Quorate, second run', [first, node]),
       ]
-      await change(source, keys)
-      codes.push(await copy('mirror', [first, node, '--mirror']), await copy('back', [node, last]))
+      await change(source, keys, 0)
+      const follow = async (child: ChildProcess, printed: string): Promise<void> => {
+        if (child.killed || !printed.includes('following the changes')) return
+        await change(source, keys, 1)
+        child.kill('SIGTERM')
+      }
+      codes.push(await copy('follow', [first, node, '--follow'], follow), await copy('back', [node, last]))
       const [before, after] = await Promise.all([source, target].map((one) => one.call('DEBUG', 'DIGEST')))
       const held = await middle.dbsize()
       return [
@@ -67,17 +70,23 @@ export const redisCopy: NamedRun = checkRun({
   },
 })
 
-/** Resolves with the exit code, or with the signal that ended the copy. */
-async function copy(title: string, args: readonly string[], isDue?: () => Promise<boolean>): Promise<string> {
+/** Resolves with the exit code, or with the signal that ended the copy. `poll` is called repeatedly, with all of standard error so far. */
+async function copy(
+  title: string,
+  args: readonly string[],
+  poll?: (child: ChildProcess, printed: string) => Promise<void>,
+): Promise<string> {
   const startedMs = performance.now()
-  const child = spawn(process.execPath, [launcher, 'copy', ...args], { stdio: 'inherit' })
+  const child = spawn(process.execPath, [launcher, 'copy', ...args], { stdio: ['ignore', 'inherit', 'pipe'] })
   killAtExit(child)
+  let printed = ''
+  child.stderr.on('data', (chunk) => (printed += String(chunk))).pipe(process.stderr)
   const exit = once(child, 'exit')
   let peakKiB = 0
   while (child.exitCode === null && child.signalCode === null) {
     const status = await readFile(`/proc/${child.pid}/status`, 'utf8').catch(() => '')
     peakKiB = Math.max(peakKiB, Number(/VmHWM:\s*(\d+)/.exec(status)?.[1] ?? 0))
-    if (await isDue?.()) child.kill('SIGKILL')
+    await poll?.(child, printed)
     await Promise.race([exit, sleep(POLL_MS)])
   }
   const seconds = ((performance.now() - startedMs) / 1_000).toFixed(1)
@@ -95,11 +104,11 @@ async function fill(redis: Redis, keys: number): Promise<void> {
 }
 
 /** Renames one key in a hundred, so that a mirror has to write and to delete. */
-async function change(redis: Redis, keys: number): Promise<void> {
+async function change(redis: Redis, keys: number, offset: number): Promise<void> {
   const renames = Array.from({ length: Math.floor(keys / CHANGED_EVERY) }, (_, at) =>
-    keyOf(at * CHANGED_EVERY),
+    keyOf(at * CHANGED_EVERY + offset),
   )
-  await Promise.all(renames.map((key, at) => redis.rename(key, `renamed:${at}`)))
+  await Promise.all(renames.map((key, at) => redis.rename(key, `renamed:${offset}:${at}`)))
 }
 
 const keyOf = (at: number): Buffer => Buffer.from(`key:${at}${at % 7 === 0 ? '\xff' : ''}`, 'latin1')

@@ -6,7 +6,7 @@ import { openCmsgpack } from './libraries/cmsgpack.ts'
 import { installConversions } from './libraries/conversions.ts'
 import { openOs } from './libraries/os.ts'
 import { installRandom } from './libraries/random.ts'
-import { openRedis, resumeCommand } from './libraries/redis.ts'
+import { openRedis, resumeCommand, setRedisVersion } from './libraries/redis.ts'
 import { openStruct } from './libraries/struct.ts'
 import { widenIntegers } from './libraries/wide-integers.ts'
 import { type BlockingLimits, scriptLimits } from './limits.ts'
@@ -34,6 +34,9 @@ export class LuaInterpreter {
   readonly #debugRecord: number
   /** Lua registry references to the compiled scripts, by SHA-1. When they make the memory grow, the whole interpreter is discarded. */
   readonly #compiled = new Map<string, number>()
+  /** The registry's reference to the real table `redis`, and the version that the table holds. */
+  #redisTable = 0
+  #redisVersion = ''
   #state: RunState | null = null
   /** The thread of the last run if that run returned, or 0. It lies just above `slot.last`. Lua cannot restart a failed or suspended thread. */
   #idleThread: Thread = 0
@@ -136,6 +139,8 @@ export class LuaInterpreter {
       open(this, main)
       lua.setField(main, name)
     }
+    lua.getField(main, 'redis')
+    this.#redisTable = api.luaL_ref(main, REGISTRY_INDEX)
     widenIntegers(lua, main)
     installConversions(lua, main)
     installLoaders(lua, main)
@@ -144,9 +149,10 @@ export class LuaInterpreter {
     sealGlobals(lua, main)
   }
 
-  #prepareThread(reference: number, { keys, args }: ScriptCall): Thread {
+  #prepareThread(reference: number, { keys, args, redisVersion }: ScriptCall): Thread {
     const { api } = this.lua
     this.lua.charge(RUN_FUEL)
+    if (redisVersion !== undefined && redisVersion !== this.#redisVersion) this.#setRedisVersion(redisVersion)
     this.#setGlobalList(slot.keysName, keys)
     this.#setGlobalList(slot.argvName, args)
     const L = this.#idleThread === 0 ? api.lua_newthread(this.#main) : this.#idleThread
@@ -158,6 +164,13 @@ export class LuaInterpreter {
     api.lua_pushvalue(L, GLOBALS_INDEX)
     api.lua_setfenv(L, -2)
     return L
+  }
+
+  #setRedisVersion(version: string): void {
+    this.lua.api.lua_rawgeti(this.#main, REGISTRY_INDEX, this.#redisTable)
+    setRedisVersion(this.lua, this.#main, version)
+    this.lua.pop(this.#main)
+    this.#redisVersion = version
   }
 
   #setGlobalList(nameSlot: number, items: readonly Buffer[]): void {

@@ -38,6 +38,8 @@ export interface ScriptCall {
   readonly blockingLimits?: BlockingLimits
   /** Seeds `math.random`, so that a repeated run draws the same numbers. The default is the number of the engine's runs. */
   readonly seed?: number
+  /** The value of `redis.REDIS_VERSION`, such as `7.4.12`. By default, it stays as the last run had it. */
+  readonly redisVersion?: string
   /**
    * Runs a command, and may keep the buffers. An `{ error }` reply is an error that the script can catch. Lua cannot catch an
    * exception: it ends the run and leaves through the generator. `resp` is the version that `redis.setresp` has chosen. `WAITS` is

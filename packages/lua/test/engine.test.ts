@@ -87,3 +87,9 @@ it('a WebAssembly file with one changed byte is refused', () => {
   file.writeUInt8(file.readUInt8(100_000) ^ 1, 100_000)
   expect(() => verifyLuaModule(file)).toThrow('SHA-256')
 })
+
+it('each run sees the version of Redis that its caller names', () => {
+  const script = 'return {redis.REDIS_VERSION, server.REDIS_VERSION_NUM}'
+  expect(replyOf(script, { redisVersion: '7.0.15' })).toEqual(['7.0.15', 0x07_00_0f])
+  expect(replyOf(script, { redisVersion: '7.4.12' })).toEqual(['7.4.12', 0x07_04_0c])
+})

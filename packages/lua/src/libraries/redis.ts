@@ -21,8 +21,6 @@ const CONSTANTS = {
   REPL_SLAVE: 2,
   REPL_REPLICA: 2,
   REPL_ALL: 3,
-  REDIS_VERSION: '7.4.12',
-  REDIS_VERSION_NUM: 0x07_04_0c,
 }
 const COMMAND_FUEL = 300
 const HASH_FUEL = 2_000
@@ -80,6 +78,12 @@ export function openRedis(deps: RedisLibraryDeps, main: Thread): void {
     breakpoint: (L) => answer(L, false),
     debug: () => 0,
   })
+}
+
+/** Sets the version in the library's table, which is on top of the stack. */
+export function setRedisVersion(lua: LuaInstance, main: Thread, version: string): void {
+  const number = version.split('.').reduce((high, part) => high * 256 + Number(part), 0)
+  lua.setFields(main, { REDIS_VERSION: version, REDIS_VERSION_NUM: number })
 }
 
 function callCommand(deps: RedisLibraryDeps, L: Thread, raises: boolean): number {

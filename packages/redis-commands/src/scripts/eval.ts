@@ -17,6 +17,7 @@ import { limitError, memoryAdvice } from '../limit-errors.ts'
 import { callOrWait } from './row-waits.ts'
 import { ErrorReply, largeValuesMax, type Reply } from '../reply.ts'
 import { callCommand, commandNameOf, commandsInScripts, FAILURE_WORK } from '../table.ts'
+import { redisVersionOf } from '../version.ts'
 import { fromLua, toLua } from './lua-replies.ts'
 
 export interface EvalSpec extends CommandSpec {
@@ -95,6 +96,7 @@ export function* runScript(
     args: context.scriptArgs,
     budget,
     seed,
+    redisVersion: redisVersionOf(host.lacksFieldExpiry !== true),
     blockingLimits:
       large === null
         ? scriptLimits

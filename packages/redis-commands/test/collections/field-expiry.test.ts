@@ -252,6 +252,14 @@ test('a small write purges few large fields, and HDEL keeps its purge even if it
   expect(Math.round((before - host.send('MEMORY', 'USAGE', KEY)) / 200_000)).toBe(1)
 })
 
+test('a script sees Redis 7.4 only from the level at which fields expire', () => {
+  const versionAt = (lacksFieldExpiry: boolean): string =>
+    String(
+      Object.assign(new MemoryHost(), { lacksFieldExpiry }).send('EVAL', 'return redis.REDIS_VERSION', '0'),
+    )
+  expect([versionAt(true), versionAt(false)]).toEqual(['7.0.15', '7.4.12'])
+})
+
 test('below its level, the expiry of fields is refused with advice', () => {
   const host = Object.assign(new MemoryHost(), { lacksFieldExpiry: true })
   expect(host.send('HSETEX', KEY, 'EX', '1', 'FIELDS', '1', 'a', '1')).toMatch(

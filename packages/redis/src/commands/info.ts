@@ -7,7 +7,13 @@
 // In a plain INFO, so can all sections but `CURRENT_SECTIONS`.
 import os from 'node:os'
 import process from 'node:process'
-import { CommandError, isPinnedDatabase, shownDatabase, storedDatabase } from '@quorate/redis-commands'
+import {
+  CommandError,
+  isPinnedDatabase,
+  redisVersionOf,
+  shownDatabase,
+  storedDatabase,
+} from '@quorate/redis-commands'
 import { REDIS_7_4_LEVEL } from '@quorate/protocol'
 import { ownSlotFraction } from '../keyspace/own-slots.ts'
 import type { Context } from '../context.ts'
@@ -15,9 +21,7 @@ import { Measurement, sharedMeasurement } from '../keyspace/measurement.ts'
 import { databaseQuotaOf, maxMemoryOf, memoryMeasureOf, usedMemoryOf } from '../keyspace/memory-use.ts'
 import type { ServerInfo } from '../state/server-info.ts'
 
-/** Returns the Redis version that the port reports. Clients choose their commands by it, so it names only what every leader serves. */
-export const versionOf = (server: ServerInfo): string =>
-  server.hasLevel(REDIS_7_4_LEVEL) ? '7.4.12' : '7.0.15'
+export const versionOf = (server: ServerInfo): string => redisVersionOf(server.hasLevel(REDIS_7_4_LEVEL))
 
 const ARCH_BITS = ['arm', 'ia32', 'mips', 'mipsel', 'ppc', 's390'].includes(process.arch) ? 32 : 64
 const OS = `${os.type()} ${os.release()} ${os.machine()}`

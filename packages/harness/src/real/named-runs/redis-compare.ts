@@ -1,9 +1,8 @@
-// Compares a node with redis-server on generated commands of the five types of collections, and of HyperLogLogs.
+// Compares a node with redis-server on generated commands of the five types of collections, of the expiry of fields, and of HyperLogLogs.
 //
 // Some commands are malformed. The rounds cover pipelines, MULTI, scripts, RESP2, RESP3, prefix tokens, both ports, all databases, and the stored bytes
 // of HyperLogLogs.
 import { DATABASES } from '@quorate/redis-commands'
-import { ROUND_COMMANDS } from '../redis-comparison/compare-collections.ts'
 import { compareRounds } from '../redis-comparison/compare-rounds.ts'
 import { requireReferenceRedis } from '../redis-comparison/reference-redis.ts'
 import { checkRun } from '../command-line/check-run.ts'
@@ -14,10 +13,10 @@ import { printLine } from '../../shared/command-line/output.ts'
 export const redisCompare: NamedRun = checkRun({
   name: 'redis-compare',
   about:
-    'compare the replies, hits and misses of a node and of Redis 8 for generated commands on collections and HyperLogLogs',
+    'compare the replies, hits and misses of a node and of Redis 8 for generated commands on collections, expiring fields and HyperLogLogs',
   flags: {
     seed: count('the seed of the first round', 1),
-    rounds: count(`rounds, each with ${ROUND_COMMANDS} commands on collections`, 50),
+    rounds: count('rounds, each with a seed of its own', 50),
     prefixToken: optional(
       text('on or off: use a token for the prefix of the keys (default: half of the rounds)'),
     ),

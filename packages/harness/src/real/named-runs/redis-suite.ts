@@ -26,9 +26,11 @@ const FILES = [
   'pubsub',
   'tracking',
 ]
+const FIELD_EXPIRY = 'type/hash-field-expire'
 /** These files run from an adapted copy. `type/list-2` is left out, because `TAGS` excludes all its tests. */
 const ADAPTED_FILES = [
   'type/hash',
+  FIELD_EXPIRY,
   'type/set',
   'type/zset',
   'type/list',
@@ -84,11 +86,13 @@ export const redisSuite: NamedRun = checkRun({
     install: installFlag,
   },
   packages: { tcl: 'tclsh' },
-  operand: ['[dir]', 'the Redis 7.0.15 source directory, from `apt-get source redis` (default: .)'],
+  operand: ['[dir]', 'the source directory of Redis 7.4.12 (default: .)'],
   check: async ({ only, install }, directory, [given = '.']) => {
     const source = path.resolve(given)
     if (!existsSync(path.join(source, 'runtest')))
-      throw new HarnessUsageError(`${source} has no runtest script: pass the Redis 7.0.15 source directory`)
+      throw new HarnessUsageError(
+        `${source} has no runtest script: pass the source directory of Redis 7.4.12`,
+      )
     const files = [...FILES, ...ADAPTED_FILES].filter((file) => new RegExp(only).test(file))
     if (files.length === 0) throw new HarnessUsageError(`no file of the suite matches ${only}`)
     await requireReferenceRedis(install)
@@ -98,7 +102,7 @@ export const redisSuite: NamedRun = checkRun({
     await sideBySide(directory, async ({ redis, quorate }) => {
       // Run the files sequentially, because their tests use the same database and would interfere.
       for (const file of files) {
-        const control = await runFile(source, file, redis, [])
+        const control = await runFile(file === FIELD_EXPIRY ? adaptedSource : source, file, redis, [])
         const counts = await runFile(ADAPTED_FILES.includes(file) ? adaptedSource : source, file, quorate, [
           '--skipfile',
           skipFile,
@@ -122,6 +126,13 @@ function adaptSuite(source: string, copy: string): string {
     writeFileSync(target, change(readFileSync(target, 'latin1')), 'latin1')
   }
   for (const file of ADAPTED_FILES) rewrite(`unit/${file}`, (code) => IGNORE_ENCODING_SETTINGS + code)
+  // No external server may run the tests of field expiry, because a few of them turn the active expiry off. Their last part needs replicas.
+  rewrite(`unit/${FIELD_EXPIRY}`, (code) =>
+    code
+      .slice(0, code.lastIndexOf('\nstart_server'))
+      .replaceAll(/^start_server .*/gm, 'start_server {} {')
+      .replaceAll(/r debug set-active-expire \d/g, ''),
+  )
   // Most tests of scripts run a second time as functions, which Quorate does not have.
   rewrite('unit/scripting', (code) => code.replace('is_eval {0 1}', 'is_eval {1}'))
   // The data of the tests of SORT would take 66,000 commits in a row, so transactions load it.

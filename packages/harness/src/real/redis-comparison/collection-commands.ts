@@ -3,7 +3,7 @@ import type { Random } from '@quorate/runtime'
 
 // In a template, a lower-case word names a rule, `a|b` is a choice, and `a,b` a sequence. A term that ends in `?` is optional, and a term
 // that ends in `...` repeats. Commands with random results occur only with counts that make them deterministic.
-const templates = `
+const collectionTemplates = `
 HSET h name,value...; HSET h name,value...; HMSET h name,value...; HSETNX h name value; HDEL h name name?; HGET|HEXISTS|HSTRLEN h name
 HMGET h name...; HLEN|HKEYS|HVALS|HGETALL h; HINCRBY h name long; HINCRBYFLOAT h FLOAT 0.5|-2.25|3|1e2|INF|X
 HRANDFIELD h 0|5000 WITHVALUES?; HSCAN SMALL 0|0|0|-1 NOVALUES? MATCH,*1*? NOVALUES? COUNT,count?; HSET SMALL digit digit; ZSCAN|SSCAN z|s 0 NOVALUES
@@ -41,8 +41,23 @@ RPUSH IDS digit...; LTRIM IDS -30 -1; SORT|SORT_RO IDS ALPHA|BY,weight? order? l
 HSET hashed F|G score|score|odd; DEL weighted|hashed
 BITCOUNT TEXT index,index? BIT|BYTE?; BITPOS TEXT 0|1 index? index? BIT|BYTE?
 RENAME|RENAMENX h,h|s,s|l,l|z,z|x,x; COPY h,h|s,s|l,l|z,z|x,x REPLACE?`
-  .trim()
-  .split(/\n|; /)
+
+const fieldTemplates = `
+HSET h name,value...; HSET h name,value...; HSETNX h name value; HDEL h name name?; HINCRBY h name long; HINCRBYFLOAT h FLOAT 0.5|-2.25
+HEXPIRE h seconds condition? fields; HPEXPIRE h milliseconds condition? fields; HEXPIREAT h second condition? fields
+HPEXPIREAT h millisecond condition? fields; HEXPIRE|HPEXPIRE|HEXPIREAT|HPEXPIREAT h 0|0|-1|281474976710656 condition? fields
+HTTL|HPTTL|HEXPIRETIME|HPEXPIRETIME h fields; HTTL|HPTTL|HEXPIRETIME|HPEXPIRETIME h fields; HPERSIST h fields; HGETDEL h fields
+HSETEX h FNX|FXX? expiry|expiry|expiry|KEEPTTL? pairs; HSETEX h expiry pairs; HGETEX h expiry|expiry|expiry|PERSIST? fields
+HSETEX h pairs expiry|KEEPTTL? expiry|FNX? FXX?; HGETEX h fields expiry? PERSIST?; HEXPIRE h seconds fields condition condition?
+HGET|HEXISTS|HSTRLEN h name; HMGET h name...; HLEN|HKEYS|HVALS|HGETALL h; HLEN|HGETALL h; HRANDFIELD h 5000 WITHVALUES?
+EXPIRE h seconds condition?; PEXPIREAT h millisecond; PERSIST|TTL|PTTL|TYPE|EXISTS h; TTL h; DEL|EXISTS h; SET TEXT name
+RENAME|RENAMENX h h; COPY h h REPLACE?`
+
+/** The commands of all collections, or those of hashes whose fields expire. */
+export type Grammar = 'collections' | 'field expiry'
+
+const templatesOf = (grammar: Grammar): string[] =>
+  (grammar === 'collections' ? collectionTemplates : fieldTemplates).trim().split(/\n|; /)
 
 const choices: Readonly<Record<string, string>> = {
   key: 'h|s|l|z|x',
@@ -69,8 +84,13 @@ const choices: Readonly<Record<string, string>> = {
   weight: 'W*|W*|H*->F|H*->G|W*->F|H*|H*->',
   get: 'GET,#|GET,weight|GET,weight|GET,W0',
   odd: '7\t|nan|+3|X',
+  condition: 'NX|XX|GT|LT',
+  expiry: 'EX,seconds|PX,milliseconds|EXAT,second|PXAT,millisecond|EX,seconds|EX,0|PXAT,5',
   trim: 'MAXLEN,index|MAXLEN,=,40|MINID,id',
 }
+
+/** The first of the generated absolute times, in about five years: beyond every generated time to live, and within Quorate's limit. */
+export const FIRST_MOMENT_SECONDS: number = (Math.floor(Date.now() / 1e10) + 15) * 1e7
 
 const misfits = [
   '',
@@ -108,8 +128,10 @@ export class CommandGenerator {
   readonly #random: Random
   readonly #padding: string
   readonly #names: number
+  readonly #templates: readonly string[]
   #time = 0
-  readonly #rules: Readonly<Record<string, () => string>> = {
+  #ttls = 0
+  readonly #rules: Readonly<Record<string, () => string | string[]>> = {
     name: () => {
       const number = this.#below(this.#names)
       return [`${number}`, `\u00FF\0${number}${this.#padding}`][number % 4] ?? `${this.#padding}m${number}`
@@ -120,11 +142,20 @@ export class CommandGenerator {
     lex: () => this.pick(['-', '+', ...['[', '[', '(', '('].map((start) => start + this.#word('name'))]),
     next: () => `${(this.#time += this.#below(2))}-${this.pick(['*', '*', '1'])}`,
     id: () => `${this.#below(this.#time + 2)}${this.pick(['', '-0', '-1'])}`,
+    fields: () => this.#counted('name'),
+    pairs: () => this.#counted('name,value'),
+    // The times to live of a round differ by hours, so that GT and LT do not compare the speed of the servers.
+    seconds: () => String(10_000 * (1 + (((this.#ttls += 1) * 7_919) % 10_007))),
+    milliseconds: () => `${this.#word('seconds')}000`,
+    // Absolute times repeat, so that GT and LT meet equal ones.
+    second: () => String(FIRST_MOMENT_SECONDS + this.#below(3)),
+    millisecond: () => String(FIRST_MOMENT_SECONDS * 1_000 + this.pick([0, 1, 1_999])),
     edge: () => this.pick(['', '', '(']) + this.#word('id|id|-|+'),
   }
 
   /** Each generator has its own number and length of names. Long names make trees of several levels from few members. */
-  constructor(random: Random, keyPrefix: string) {
+  constructor(random: Random, keyPrefix: string, grammar: Grammar = 'collections') {
+    this.#templates = templatesOf(grammar)
     this.#keyPrefix = keyPrefix
     this.#random = random
     this.#padding = 'p'.repeat(this.pick([0, 40, 400, 2100]))
@@ -133,7 +164,7 @@ export class CommandGenerator {
 
   /** One command in eight has a wrong, missing or surplus argument. */
   next(): GeneratedCommand {
-    const template = this.pick(templates)
+    const template = this.pick(this.#templates)
     const words = template.split(' ').flatMap((term) => this.#expand(term))
     if (MAY_SORT_SET.test(words.join(' ').replaceAll(this.#keyPrefix, ''))) return this.next()
     if (this.#below(8) > 0 || NEVER_GARBLED.test(template)) return { words, isGarbled: false }
@@ -143,6 +174,11 @@ export class CommandGenerator {
     if (added[0] === '' && FEEDS_SORT.test(template)) return this.next()
     const at = first + this.#below(words.length + 1 - first)
     return { words: words.toSpliced(at, this.#below(2), ...added), isGarbled: true }
+  }
+
+  /** Returns the key of a hash, and some names that it may have. */
+  someFields(): { key: string; names: string[] } {
+    return { key: `${this.#keyPrefix}h${this.#below(2)}`, names: this.#expand('name...') }
   }
 
   pick<Option>(options: readonly Option[]): Option {
@@ -166,6 +202,11 @@ export class CommandGenerator {
         if (LITERAL_KEY.test(word)) return this.#keyPrefix + word
         return this.#rules[word]?.() ?? word
       })
+  }
+
+  #counted(term: string): string[] {
+    const items = this.#expand(`${term}...`)
+    return ['FIELDS', String(items.length / term.split(',').length), ...items]
   }
 
   #word(term: string): string {

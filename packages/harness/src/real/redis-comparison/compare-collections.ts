@@ -1,17 +1,19 @@
 // Sends the same generated commands to redis-server and to Quorate, alone, in MULTI and from scripts, in pipelines of all lengths, and
 // compares the replies, and the hits and misses of INFO.
 import { SeededRandom } from '../../shared/seeded-random.ts'
-import { CommandGenerator, type GeneratedCommand } from './collection-commands.ts'
+import { CommandGenerator, type GeneratedCommand, type Grammar } from './collection-commands.ts'
 import { type ComparedConnections, pipeline, type Words } from './compared-connections.ts'
 import { areEquivalent } from './equivalent-replies.ts'
 import type { RespClient } from '../../shared/store/resp-client.ts'
 
-export const ROUND_COMMANDS = 1000
+const ROUND_COMMANDS: Readonly<Record<Grammar, number>> = { collections: 1000, 'field expiry': 400 }
 const PIPELINE_LENGTHS = [1, 1, 1, 1, 2, 3, 8, 30]
 /** A misplaced argument can become a key that only Redis accepts: empty, very long, in another slot, or outside the token's prefix. */
 const REFUSED_KEY = /-ERR a key must be|CROSSSLOT|NOPERM/
 /** A DEL is atomic only for each slot, so it deletes the keys that Quorate accepts, as it does in Redis. Only the replies differ. */
 const PARTLY_DONE = 'a part may have been done'
+const EXPIRY_MS_MAX = 30_000
+const PIPELINES_PER_EXPIRY = 8
 const SHOWN_CHARACTERS = 400
 
 type Way = 'alone' | 'multi' | 'script' | 'script with RESP3'
@@ -76,17 +78,37 @@ async function followLookups(client: RespClient): Promise<() => Promise<string>>
   }
 }
 
+/**
+ * Lets some fields expire on both servers. Redis counts an expired field until it has removed it, which HMGET makes it do. Quorate may
+ * still store the fields afterwards, and must hide them from the next commands.
+ */
+async function letFieldsExpire(generator: CommandGenerator, clients: readonly RespClient[]): Promise<void> {
+  const { key, names } = generator.someFields()
+  const expire = async (client: RespClient): Promise<void> => {
+    await pipeline(client, [['HPEXPIRE', key, '1', 'FIELDS', String(names.length), ...names]])
+    const deadlineMs = performance.now() + EXPIRY_MS_MAX
+    while ((await pipeline(client, [['HMGET', key, ...names]]))[0]?.includes('"') === true)
+      if (performance.now() > deadlineMs) throw new Error(`the fields of ${key} do not expire`)
+  }
+  await Promise.all(clients.map(expire))
+}
+
 /** Runs one round on empty databases. Resolves with the first difference, after which the data may differ too, or with null. */
 export async function compareCollections(
   seed: number,
   { redis, quorate, operator, keyPrefix }: ComparedConnections,
+  grammar: Grammar = 'collections',
 ): Promise<string | null> {
-  const generator = new CommandGenerator(new SeededRandom(seed, 'commands'), keyPrefix)
+  const generator = new CommandGenerator(new SeededRandom(seed, 'commands'), keyPrefix, grammar)
   const resp = generator.pick(['2', '3'])
   await Promise.all([redis, quorate].map((client) => pipeline(client, [['HELLO', resp]])))
   const [ofRedis, ofQuorate] = await Promise.all([followLookups(redis), followLookups(operator)])
-  for (let sent = 0; sent < ROUND_COMMANDS;) {
-    const length = Math.min(generator.pick(PIPELINE_LENGTHS), ROUND_COMMANDS - sent)
+  for (let sent = 0, pipelines = 1; sent < ROUND_COMMANDS[grammar]; pipelines += 1) {
+    if (grammar === 'field expiry' && pipelines % PIPELINES_PER_EXPIRY === 0) {
+      await letFieldsExpire(generator, [redis, quorate])
+      await Promise.all([ofRedis(), ofQuorate()])
+    }
+    const length = Math.min(generator.pick(PIPELINE_LENGTHS), ROUND_COMMANDS[grammar] - sent)
     const steps = Array.from({ length }, () => nextStep(generator))
     const actuals = await execute(quorate, steps)
     const isRefused = (step: Step): boolean => step.isGarbled && REFUSED_KEY.test(actuals.get(step) ?? '')

@@ -36,6 +36,7 @@ export function compareRounds(
         const title = `seed ${seed}, ${describeTenant(tenant)}`
         const difference =
           (await withConnections(ports, tenant, (both) => compareCollections(seed, both))) ??
+          (await withConnections(ports, tenant, (both) => compareCollections(seed, both, 'field expiry'))) ??
           (await withConnections(ports, tenant, (both) => compareHyperLogLogs(seed, both)))
         print(`${title}: ${difference === null ? 'equal' : 'DIFFERS'}`)
         if (difference !== null) differences.push(`${title}, ${difference}`)

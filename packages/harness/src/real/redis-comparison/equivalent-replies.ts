@@ -1,4 +1,5 @@
 // Decides whether the port's reply to a generated command says the same as that of Redis 8.
+import { FIRST_MOMENT_SECONDS } from './collection-commands.ts'
 
 interface SentCommand {
   readonly words: readonly string[]
@@ -10,7 +11,7 @@ const UNORDERED = /^(?:HKEYS|HVALS|HGETALL|SMEMBERS|SINTER|SUNION|SDIFF|SPOP|.RA
 const NEWER_FIELDS = /"(?:idmp-\w+|[ip]ids-\w+|nacked-count)", :\d+(?:, )?/g
 
 export const areEquivalent = (command: SentCommand, expected: string, actual: string): boolean =>
-  normalize(command, asRedis74(expected)) === normalize(command, actual)
+  normalize(command, asRedis74(expected)) === normalize(command, withDeadlinesOf(command, expected, actual))
 
 /** Removes what Redis 8 has added to a reply of 7.4. */
 export const asRedis74 = (reply: string): string =>
@@ -18,6 +19,21 @@ export const asRedis74 = (reply: string): string =>
     .replaceAll(NEWER_FIELDS, '')
     .replaceAll(/, (?=[\]}])/g, '')
     .replace("an ID, '+', or '$'", () => "an ID or '$'")
+
+/** The servers run a command at different moments. The generated times to live differ by much more than this. */
+const DELAY_SECONDS_MAX = 600
+
+/** Replaces each time to live in the reply, or deadline that follows from one, by the expected one if that is close. An absolute time must be exact. */
+function withDeadlinesOf({ words: [name = ''] }: SentCommand, expected: string, reply: string): string {
+  if (!/(?:TTL|EXPIRETIME)$/.test(name)) return reply
+  const unit = /^H?P/.test(name) ? 1_000 : 1
+  const times = expected.match(/(?<=:)\d+/g) ?? []
+  return reply.replaceAll(/(?<=:)\d+/g, (time) => {
+    const other = Number(times.shift())
+    const isClose = Math.abs(other - Number(time)) <= DELAY_SECONDS_MAX * unit
+    return isClose && other < FIRST_MOMENT_SECONDS * unit ? String(other) : time
+  })
+}
 
 /** Removes the idle times and the times of deliveries, which come before the count at the end of a pending entry. */
 const withoutTimes = (name: string, reply: string): string =>

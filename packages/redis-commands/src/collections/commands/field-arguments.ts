@@ -3,7 +3,7 @@ import { keywordOf, parseInt64 } from '../../arguments.ts'
 import { wallTimeOf } from '../../host.ts'
 import { invalidExpireTime, ttlOf, type Unit, units } from '../../ttl.ts'
 import type { CollectionHost } from '../host.ts'
-import { longAtLeast, refuse, wrongArity } from './parsing.ts'
+import { longAtLeast, refuse, shownInError, wrongArity } from './parsing.ts'
 
 /** Redis keeps the deadline of a field in 46 bits. */
 const DEADLINE_MAX = 2n ** 46n - 1n
@@ -51,7 +51,8 @@ function parseInAnyOrder(args: readonly Buffer[], from: number, syntax: Syntax):
   for (let at = from; at < args.length; at += 1) {
     const name = keywordOf(args[at])
     if (name !== 'FIELDS') {
-      at += syntax.parseOption(name, args[at + 1]) ?? refuse(`ERR unknown argument: ${String(args[at])}`)
+      at +=
+        syntax.parseOption(name, args[at + 1]) ?? refuse(`ERR unknown argument: ${shownInError(args[at])}`)
       continue
     }
     if (fields !== null) refuse('ERR FIELDS keyword specified multiple times')

@@ -2,14 +2,13 @@
 import { Group } from '../groups/group.ts'
 import type { CollectionHost } from '../host.ts'
 import { Stream } from '../stream.ts'
-import { refuse } from './parsing.ts'
+import { refuse, shownInError } from './parsing.ts'
 
 /** Redis cuts the name of a subcommand to this length in its errors. */
 const SUBCOMMAND_BYTES_MAX = 128
 
-/** Returns an argument as an error of Redis shows it: up to its first zero byte, and on one line. */
 export const quoted = (argument: Buffer | undefined, bytesMax?: number): string =>
-  `'${(argument?.toString('latin1', 0, bytesMax).split('\0', 1)[0] ?? '').replaceAll(/[\r\n]/g, ' ')}'`
+  `'${shownInError(argument, bytesMax)}'`
 
 export const openGroup = (host: CollectionHost, key: Buffer, name: Buffer, errorEnd = ''): Group =>
   Group.open(Stream.open(host, key), name) ??

@@ -15,6 +15,10 @@ export function refuse(reason: string): never {
   throw new CommandError(reason)
 }
 
+/** Returns an argument as an error of Redis shows it: up to its first zero byte, and on one line. */
+export const shownInError = (argument: Buffer | undefined, bytesMax?: number): string =>
+  (argument?.toString('latin1', 0, bytesMax).split('\0', 1)[0] ?? '').replaceAll(/[\r\n]/g, ' ')
+
 /** Parses a 64-bit index or count. Rounding beyond 2^53 does no harm, because no collection is that long. */
 export const longOf = (argument: Buffer | undefined, reason: string = NOT_INTEGER): number =>
   argument === undefined

@@ -13,7 +13,7 @@ import { printLine } from '../../shared/command-line/output.ts'
 export const redisCompare: NamedRun = checkRun({
   name: 'redis-compare',
   about:
-    'compare the replies, hits and misses of a node and of Redis 8 for generated commands on collections, expiring fields and HyperLogLogs',
+    'compare the replies, hits, misses and events of a node and of Redis 8 for generated commands on collections, expiring fields and HyperLogLogs',
   flags: {
     seed: count('the seed of the first round', 1),
     rounds: count('rounds, each with a seed of its own', 50),

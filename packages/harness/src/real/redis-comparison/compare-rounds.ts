@@ -9,6 +9,7 @@ import {
   type TenantOverrides,
 } from '../../shared/workload/tenant.ts'
 import { compareCollections } from './compare-collections.ts'
+import { compareEvents } from './compare-events.ts'
 import { compareHyperLogLogs } from './compare-hyperloglogs.ts'
 import { TOKEN_PREFIX, withConnections } from './compared-connections.ts'
 import { sideBySide } from './side-by-side.ts'
@@ -37,7 +38,8 @@ export function compareRounds(
         const difference =
           (await withConnections(ports, tenant, (both) => compareCollections(seed, both))) ??
           (await withConnections(ports, tenant, (both) => compareCollections(seed, both, 'field expiry'))) ??
-          (await withConnections(ports, tenant, (both) => compareHyperLogLogs(seed, both)))
+          (await withConnections(ports, tenant, (both) => compareHyperLogLogs(seed, both))) ??
+          (await withConnections(ports, tenant, (both) => compareEvents(seed, both)))
         print(`${title}: ${difference === null ? 'equal' : 'DIFFERS'}`)
         if (difference !== null) differences.push(`${title}, ${difference}`)
       }

@@ -20,6 +20,8 @@ export interface ComparedConnections {
   readonly quorate: RespClient
   /** Another connection to Quorate, for INFO, which shows a prefix token no statistics. */
   readonly operator: RespClient
+  /** Opens two more connections like `redis` and `quorate`, which are closed with them. */
+  readonly openSubscribers: () => Promise<readonly [redis: RespClient, quorate: RespClient]>
   /** Keys that begin with this text share a slot, and the token covers them. */
   readonly keyPrefix: string
 }
@@ -47,6 +49,13 @@ export async function withConnections<Result>(
     RespClient.open(port),
     RespClient.open(port),
   ])
+  const opened = [redis, quorate, operator]
+  const openSubscribers: ComparedConnections['openSubscribers'] = async () => {
+    const both = await Promise.all([RespClient.open(ports.redis), RespClient.open(port)])
+    opened.push(...both)
+    if (tenant.hasPrefixToken) await pipeline(both[1], [['AUTH', PREFIX_TOKEN]])
+    return both
+  }
   const expectReply = async (words: Words, start: string): Promise<void> => {
     const [reply = ''] = await pipeline(quorate, [words])
     if (!reply.startsWith(start)) throw new Error(`${words.join(' ')} returned ${reply} instead of ${start}`)
@@ -62,10 +71,8 @@ export async function withConnections<Result>(
       await expectReply(['GET', FOREIGN_KEY], '-NOPERM')
     }
     const keyPrefix = isPlain ? TOKEN_PREFIX : `${TOKEN_PREFIX}{slot}`
-    return await compare({ redis, quorate, operator, keyPrefix })
+    return await compare({ redis, quorate, operator, openSubscribers, keyPrefix })
   } finally {
-    redis.close()
-    quorate.close()
-    operator.close()
+    for (const client of opened) client.close()
   }
 }

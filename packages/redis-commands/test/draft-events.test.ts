@@ -27,6 +27,7 @@ it.each([
   ],
   ['SETBIT a 0 0; SETBIT a 1 0; BITFIELD a SET u2 0 0; SETBIT a 1 1', 'new a, setbit a, setbit a'],
   ['HSET h f 1; HSET h f 1; HDEL h g; HDEL h f', 'new h, hset h, hset h, hdel h, del h'],
+  ['HSETEX h EXAT 1 FIELDS 1 f v', 'new h, hset h, hdel h, del h'],
   ['SADD s a; SADD s a; SADD s b; SINTERSTORE s s t; SINTERSTORE s t', 'new s, sadd s, sadd s, del s'],
   ['ZADD z 1 a; ZADD z 1 a; ZADD z 2 a; ZINCRBY z 1 a', 'new z, zadd z, zadd z, zincr z'],
   ['RPUSH a 1; LMOVE a b LEFT LEFT', 'new a, rpush a, new b, lpush b, lpop a, del a'],

@@ -33,8 +33,8 @@ export class CollectionHost {
   #membersHeld = 0
   /** The collections that the command has read, and whose pin is not what today's lock prefixes would give them. */
   #exceptions: Buffer[] | undefined
-  /** The key that the command has deleted, until `notify` announces that. A command deletes at most one key. */
-  #deleted: Buffer | null = null
+  /** The collection that the command has saved empty. A command empties at most one, and calls `notify` once for it. */
+  #emptied: { readonly key: Buffer; readonly wasStored: boolean } | null = null
 
   constructor(context: CommandContext) {
     this.now = context.host.now
@@ -140,7 +140,7 @@ export class CollectionHost {
     const { draft } = this.#context
     const expiresAt = keepsDeadline ? (draft.get(key)?.expiresAt ?? 0) : 0
     if (value !== null) draft.put(key, draftEntry(value, expiresAt, this.#isPinned(key)))
-    else if (draft.delete(key)) this.#deleted = key
+    else this.#emptied = { key, wasStored: draft.delete(key) }
   }
 
   /** Announces keyspace events of a collection, followed by `del` if the command has emptied it. Call this after the collection's `save`. */
@@ -148,10 +148,12 @@ export class CollectionHost {
     const { draft } = this.#context
     if (draft.events === null || name === undefined) return
     const key = this.keyOf(name)
+    const emptied = this.#emptied?.key.equals(key) === true ? this.#emptied : null
+    // HSETEX with a past time creates a hash that the draft never sees.
+    const isNew = emptied?.wasStored === false && events.length > 0
+    if (isNew) draft.events.add('new', key)
     for (const event of events) draft.events.add(event, key)
-    if (this.#deleted?.equals(key) !== true) return
-    draft.events.add('del', key)
-    this.#deleted = null
+    if (isNew || emptied?.wasStored === true) draft.events.add('del', key)
   }
 
   /** Works like `notify` for a command that replaces a key by its result. An empty result only deletes the key. */

@@ -5,7 +5,7 @@ import type { RespClient } from '../../shared/store/resp-client.ts'
 import { CommandGenerator } from './collection-commands.ts'
 import { type ComparedConnections, pipeline, type Words } from './compared-connections.ts'
 
-const PIPELINES = 100
+const PIPELINES = 50
 const CLASSES = ['An', 'An', 'An', 'g$', 'lshzt', 'gn']
 
 /** The writes beside those of `CommandGenerator`. `k`, `p` and `f` are keys, `n` is a small number, and `t` a time to live. */

@@ -19,7 +19,6 @@ const FILES = [
   'type/string',
   'type/incr',
   'expire',
-  'keyspace',
   'protocol',
   'scan',
   'quit',
@@ -29,6 +28,7 @@ const FILES = [
 const FIELD_EXPIRY = 'type/hash-field-expire'
 /** These files run from an adapted copy. `type/list-2` is left out, because `TAGS` excludes all its tests. */
 const ADAPTED_FILES = [
+  'keyspace',
   'type/hash',
   FIELD_EXPIRY,
   'type/set',

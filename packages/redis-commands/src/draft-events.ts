@@ -1,16 +1,17 @@
 // Collects the keyspace events of a draft's commands. The leader keeps them in memory, and publishes them after apply
 // (docs/internals/pubsub.md, "Notifications").
 //
-// An event costs no work and no limit counts it, so a program has the same reply and effects whether notifications are on or off.
+// No limit of a program counts its events, so turning notifications on makes no program fail.
 import assert from 'node:assert/strict'
 import { isFlushed, type Row } from './draft-rows.ts'
 import { type EventName, isEventEnabled } from './event-names.ts'
 import type { KeyEvent, ProgramEvents, ProgramHost } from './host.ts'
 import { visible } from './visible-entry.ts'
 
-/** 2 MiB, which holds about 25,000 events of short keys. The leader turns them all into messages in one turn. */
+/** 2 MiB, which holds about 25,000 events of short keys. */
 const BYTES_MAX = 2_097_152
-const EVENT_BYTES = 64
+/** The memory that an event takes beside its key. */
+export const EVENT_BYTES = 64
 
 export class DraftEvents {
   readonly #host: ProgramHost

@@ -11,7 +11,14 @@ export * from './databases.ts'
 export * from './errors.ts'
 export { type EventName, isEventEnabled } from './event-names.ts'
 export { helpOf } from './help.ts'
-export type { LargeProgramHost, ProgramEvents, ProgramHost, ProgramOutcome, RowWaits } from './host.ts'
+export type {
+  KeyEvent,
+  LargeProgramHost,
+  ProgramEvents,
+  ProgramHost,
+  ProgramOutcome,
+  RowWaits,
+} from './host.ts'
 export { hyperLogLogCommands } from './strings/hyperloglog.ts'
 export { timeReply } from './keyless.ts'
 export { parseCopy } from './keys/copy.ts'
@@ -61,3 +68,4 @@ export { mainThreadBudget } from './work-limit.ts'
 export { areFlushOptions } from './keys/flush.ts'
 export { redisVersionOf } from './version.ts'
 export { waitAofReply, waitReply } from './wait.ts'
+export { EVENT_BYTES } from './draft-events.ts'

@@ -19,6 +19,7 @@ import { MissedMessages } from './missed-messages.ts'
 import { PortRequests } from './port-requests.ts'
 import { busMessageBytes } from './bus-stream.ts'
 import { type Topic, Topics } from './topics.ts'
+import type { Notifications } from '../base/notifications.ts'
 import type { OverloadCounts } from '../base/overloads.ts'
 
 /** Limit on a node's messages that are waiting for delivery or for a peer (64 MiB). Beyond it, publishers are refused. */
@@ -152,11 +153,11 @@ export class Broker implements BusTargets {
     return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), sent.here)
   }
 
-  /** Publishes a keyspace notification without waiting for delivery, so that the shard is never slowed down. */
-  notify(message: ChannelMessage): void {
-    this.counts.notifications += 1
-    if (this.#waitingBytes > NOTIFICATION_BYTES_MAX) this.counts.dropped += 1
-    else this.jobs.add(this.#notify(message), bytesOf(message))
+  /** Publishes keyspace notifications without waiting for delivery, so that the shard is never slowed down. */
+  notify({ messages, count, bytes }: Notifications): void {
+    this.counts.notifications += count
+    if (this.#waitingBytes > NOTIFICATION_BYTES_MAX) this.counts.dropped += count
+    else this.jobs.add(this.#notify(messages), bytes)
   }
 
   *deliver(message: ChannelMessage): InterruptibleWork<Delivery> {
@@ -236,8 +237,11 @@ export class Broker implements BusTargets {
     return { topics, here: localReceivers, hasUnsyncedPeer, confirmed: this.bus.confirmedBy(peers) }
   }
 
-  *#notify(message: ChannelMessage): InterruptibleWork {
-    this.bus.forward(message, (yield* this.deliver(message)).topics)
+  *#notify(messages: Iterable<ChannelMessage>): InterruptibleWork {
+    for (const message of messages) {
+      this.bus.forward(message, (yield* this.deliver(message)).topics)
+      yield
+    }
   }
 
   #finishStartup(): void {

@@ -1,8 +1,9 @@
 // Publishes a leader's keyspace notifications at most once, in log order, and only when no near cache holds the old value (rule 28).
-import { type ChannelMessage, keyspaceEvents } from '@quorate/protocol'
-import type { EventName, ProgramEvents } from '@quorate/redis-commands'
-import { type EntryChange, keyFromName, type ShardState } from '@quorate/state-machine'
+import { keyspaceEvents } from '@quorate/protocol'
+import { type EventName, isEventEnabled, type KeyEvent, type ProgramEvents } from '@quorate/redis-commands'
+import { type EntryChange, keyFromName, keyName, type ShardState } from '@quorate/state-machine'
 import type { Requester } from '../base/requests.ts'
+import type { Notifications } from '../base/notifications.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
 import { derivedEventsOf, expiryEventsOf, hadExpired, notificationsOf } from './notifications.ts'
@@ -28,7 +29,7 @@ export class KeyspaceNotifier {
    * Notifications that wait for near caches to confirm an invalidation, and the later notifications queued after them. An invalidation
    * takes at most 600 ms.
    */
-  readonly #held = new Set<{ readonly messages: readonly ChannelMessage[]; hasPassed: boolean }>()
+  readonly #held = new Set<{ readonly notifications: Notifications; hasPassed: boolean }>()
   /** Invariant: empty except between the answers to a log entry and `applied`, which follows them at once. */
   #programs = NO_PROGRAMS
 
@@ -75,9 +76,9 @@ export class KeyspaceNotifier {
     const barrier = this.#barriers.current
     // Skip entries from earlier terms, because their leader may already have published the notifications.
     if (barrier?.term !== appliedTerm) return
-    const messages = messagesOf(changes, programs, clock, wanted)
-    if (messages.length === 0) return
-    const held = { messages, hasPassed: false }
+    const events = eventsOf(changes, programs, clock).filter(({ event }) => isEventEnabled(event, wanted))
+    if (events.length === 0) return
+    const held = { notifications: notificationsOf(events, wanted), hasPassed: false }
     this.#held.add(held)
     // A key that a program has created and deleted has no change, but a near cache may still have to drop an earlier value.
     const commands = [...keysByCommand(changes), ...programs.map(keysOfEvents)]
@@ -94,30 +95,31 @@ export class KeyspaceNotifier {
     for (const held of this.#held) {
       if (!held.hasPassed) return
       this.#held.delete(held)
-      for (const message of held.messages) this.#host.broker.notify(message)
+      this.#host.broker.notify(held.notifications)
     }
   }
 }
 
-function messagesOf(
+/** The stored answer of a retry has an old version, and so takes none of the changes. */
+function eventsOf(
   changes: readonly EntryChange[],
   programs: readonly AppliedProgram[],
   clock: number,
-  wanted: number,
-): ChannelMessage[] {
-  const messages: ChannelMessage[] = []
-  const add = (key: Uint8Array, events: readonly EventName[]): void =>
-    void messages.push(...notificationsOf(key, events, wanted))
-  let at = 0
+): KeyEvent[] {
+  const all: KeyEvent[] = []
+  const add = ({ key }: EntryChange, events: readonly EventName[]): void =>
+    void all.push(...events.map((event) => ({ event, name: keyName(key) })))
+  const remaining = changes.values()
+  let change = remaining.next().value
   for (const { version, events } of [...programs, OTHER_SECTIONS]) {
-    for (let change = changes[at]; change && change.version <= version; change = changes[(at += 1)]) {
-      if (events === undefined) add(change.key, derivedEventsOf(change, clock))
+    for (; change !== undefined && change.version <= version; change = remaining.next().value) {
+      if (events === undefined) add(change, derivedEventsOf(change, clock))
       // A program takes an expired key for missing, and so cannot announce its expiry.
-      else if (hadExpired(change, clock)) add(change.key, expiryEventsOf(change))
+      else if (hadExpired(change, clock)) add(change, expiryEventsOf(change))
     }
-    for (const { event, name } of events?.list ?? []) add(keyFromName(name), [event])
+    for (const event of events?.list ?? []) all.push(event)
   }
-  return messages
+  return all
 }
 
 const keysOfEvents = ({ events }: AppliedProgram): Uint8Array[] =>

@@ -11,8 +11,9 @@ import {
   splitKey,
   TOPIC_BYTES_MAX,
 } from '@quorate/protocol'
-import { type EventName, isEventEnabled } from '@quorate/redis-commands'
+import { EVENT_BYTES, type EventName, type KeyEvent } from '@quorate/redis-commands'
 import type { EntryChange } from '@quorate/state-machine'
+import type { Notifications } from '../base/notifications.ts'
 
 /** A write may replace an expired entry before a sweep has removed it. `clock` is the log time of the change. */
 export const hadExpired = ({ before, deadlineBefore }: EntryChange, clock: number): boolean =>
@@ -29,43 +30,38 @@ export function derivedEventsOf(change: EntryChange, clock: number): EventName[]
   const wasThere = before === 'value' && !hasExpired
   const events: EventName[] = hasExpired ? expiryEventsOf(change) : []
   if (after !== 'value') return wasThere ? [kind === 'evicted' ? kind : 'del'] : events
-  if (kind === 'redated')
-    return [(value === null ? deadline : ownDeadlineAt(deadline, value, 1)) === 0 ? 'persist' : 'expire']
+  const ownDeadline = value === null ? deadline : ownDeadlineAt(deadline, value, 1)
+  if (kind === 'redated') return [ownDeadline === 0 ? 'persist' : 'expire']
   if (!wasThere) events.push('new')
-  // The log does not say which command changed a collection, so it has only the generic events.
+  // The log does not say which command changed a collection, so its derived events are only the generic ones.
   if (value === null || !isCollectionHead(value, 1) || isLargeValueHead(value, 1))
     events.push(kind === 'counted' ? 'incrby' : 'set')
-  if (deadline !== 0 && deadline !== deadlineBefore) events.push('expire')
+  if (ownDeadline !== 0 && deadline !== deadlineBefore) events.push('expire')
   return events
 }
 
-/**
- * Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with `stored`. A channel has the
- * number that clients select, and each port picks the messages of its own databases.
- */
-export function notificationsOf(
-  stored: Uint8Array,
-  all: readonly EventName[],
-  wanted: number,
-): ChannelMessage[] {
-  const events = all.filter((event) => isEventEnabled(event, wanted))
-  if (events.length === 0) return []
-  const key = Buffer.from(stored)
+/** `events` must all be enabled in the `wanted` bitmask, which also selects the channels. */
+export function notificationsOf(events: readonly KeyEvent[], wanted: number): Notifications {
+  const channels = [keyspaceEvents.keyspace, keyspaceEvents.keyevent].filter((bit) => (wanted & bit) !== 0)
+  return {
+    messages: events.values().flatMap((event) => messagesOf(event, wanted)),
+    count: events.length * channels.length,
+    bytes: events.reduce((sum, { name }) => sum + name.length + EVENT_BYTES, 0),
+  }
+}
+
+/** A channel has the number that clients select, and each port picks the messages of its own databases. */
+function* messagesOf({ event, name: stored }: KeyEvent, wanted: number): Generator<ChannelMessage> {
+  const key = Buffer.from(stored, 'latin1')
   const { name } = splitKey(key)
   const pinned = pinnedDatabaseOf(key)
   const number = pinned === undefined ? Math.max(0, databaseOfKey(key)) : pinnedDatabases.indexOf(pinned)
-  const messages: ChannelMessage[] = []
-  for (const event of events) {
-    if ((wanted & keyspaceEvents.keyspace) !== 0) {
-      const channel = Buffer.concat([Buffer.from(`__keyspace@${number}__:`), name])
-      // Nobody can subscribe to a longer channel by name, and the bus does not carry it.
-      if (channel.length <= TOPIC_BYTES_MAX)
-        messages.push({ kind: 'channel', channel, payload: Buffer.from(event), key })
-    }
-    if ((wanted & keyspaceEvents.keyevent) !== 0) {
-      const channel = Buffer.from(`__keyevent@${number}__:${event}`)
-      messages.push({ kind: 'channel', channel, payload: name, key })
-    }
+  if ((wanted & keyspaceEvents.keyspace) !== 0) {
+    const channel = Buffer.concat([Buffer.from(`__keyspace@${number}__:`), name])
+    // Nobody can subscribe to a longer channel by name, and the bus does not carry it.
+    if (channel.length <= TOPIC_BYTES_MAX)
+      yield { kind: 'channel', channel, payload: Buffer.from(event), key }
   }
-  return messages
+  if ((wanted & keyspaceEvents.keyevent) !== 0)
+    yield { kind: 'channel', channel: Buffer.from(`__keyevent@${number}__:${event}`), payload: name, key }
 }

@@ -1,4 +1,4 @@
-import { type ChannelMessage, parseKeyspaceEvents } from '@quorate/protocol'
+import { parseKeyspaceEvents } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { KeyspaceNotifier } from '../../src/shard/keyspace-notifier.ts'
 
@@ -16,7 +16,9 @@ it("a program's events replace only its own changes, and wait for the near cache
   const heard: string[] = []
   const awaited: string[] = []
   let release = (): void => undefined
-  const notify = ({ payload, key }: ChannelMessage): number => heard.push(`${String(payload)} ${String(key)}`)
+  const notify = ({ messages }) => {
+    for (const { payload, key } of messages) heard.push(`${String(payload)} ${String(key)}`)
+  }
   const pass = (commands: Uint8Array[][], held: { release: () => void }): void => {
     awaited.push(...commands.flat().map((key) => Buffer.from(key).toString()))
     ;({ release } = held)

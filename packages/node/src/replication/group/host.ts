@@ -1,5 +1,5 @@
 // The interface between a replica and its node. Its members are the node's own components, shared by all replicas of the node.
-import type { ChannelMessage, DirId, GroupId, PeerFrame, RedisSettings, ShardMap } from '@quorate/protocol'
+import type { DirId, GroupId, PeerFrame, RedisSettings, ShardMap } from '@quorate/protocol'
 import type { AppendRequest, Input, Raft, RaftImage } from '@quorate/raft'
 import type { Removal, ReplicatedState } from '@quorate/state-machine'
 import type { StateStore } from '@quorate/storage'
@@ -7,6 +7,7 @@ import type { BudgetQueue, Timers } from '@quorate/runtime'
 import type { NodeEvent } from '../../event.ts'
 import type { ProgramObserver } from '../../observer.ts'
 import type { NodeSettings } from '../../base/settings.ts'
+import type { Notifications } from '../../base/notifications.ts'
 import type { Rejection } from '../../base/overloads.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import type { Quiescence } from '../heartbeat/quiescence.ts'
@@ -85,7 +86,7 @@ export interface ReplicaHost {
   /** `events` is the bitmask of enabled keyspace notifications. */
   readonly broker: {
     readonly events: number
-    notify(message: ChannelMessage): void
+    notify(notifications: Notifications): void
   }
   readonly peerHealth: Pick<PeerHealth, 'clockOf' | 'eligibilityOf' | 'isActive'>
   readonly rounds: Pick<ReadRounds, 'next' | 'wait' | 'ended'>

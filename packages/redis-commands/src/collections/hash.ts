@@ -17,7 +17,7 @@ const FIELD_OVERHEAD_BYTES = 64
 const bytesOf = (fields: readonly Item[]): number =>
   fields.reduce((sum, { key, value }) => sum + key.length + value.length + FIELD_OVERHEAD_BYTES, 0)
 
-export class Hash {
+export class RedisHash {
   /** Includes the expired fields. */
   readonly stored: Dictionary
   readonly #host: CollectionHost
@@ -34,8 +34,8 @@ export class Hash {
     this.#deadlines = collection.index.length === 0 ? null : new FieldDeadlines(host, collection)
   }
 
-  static open(host: CollectionHost, name: Buffer): Hash {
-    return new Hash(host, name, Collection.open(host, name, 'hash'))
+  static open(host: CollectionHost, name: Buffer): RedisHash {
+    return new RedisHash(host, name, Collection.open(host, name, 'hash'))
   }
 
   get length(): number {

@@ -1,6 +1,6 @@
 // The patterns of SORT's options BY and GET, which name a string or a field of a hash for each member.
 import { isCollectionKey, keyKindOf } from '@quorate/protocol'
-import { Hash } from '../collections/hash.ts'
+import { RedisHash } from '../collections/hash.ts'
 import type { CollectionHost } from '../collections/host.ts'
 import type { CommandContext } from '../command.ts'
 import { sampleOf } from '../draft-entry.ts'
@@ -72,7 +72,7 @@ export class PatternReader {
     // The kind also rules out the records of locks and tags, which hold no data of a client.
     if (keyKindOf(key, sampleOf(entry.value)) !== (field === null ? 'string' : 'hash')) return null
     if (field === null) return stringOrNull(this.#context, key, entry.value)
-    return Hash.open(host, name).get(field)
+    return RedisHash.open(host, name).get(field)
   }
 
   /** A member is data, and may spell a key that no client can write. Such a key is missing, and does not fail the command. */

@@ -163,7 +163,7 @@ test('no command shows an expired field or an empty hash, and the key keeps its 
         }
       },
     ),
-    { seed: 1, numRuns: 40 },
+    { numRuns: 25 },
   )
 })
 

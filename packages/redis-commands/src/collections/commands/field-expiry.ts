@@ -7,7 +7,7 @@ import { NO_BYTES } from '../../formats/page.ts'
 import { wallTimeOf } from '../../host.ts'
 import type { Unit } from '../../ttl.ts'
 import { type Handler, reading, writing } from '../command.ts'
-import { Hash } from '../hash.ts'
+import { RedisHash } from '../hash.ts'
 import type { CollectionHost } from '../host.ts'
 import {
   deadlineOf,
@@ -30,7 +30,8 @@ const holds: Readonly<Record<FieldCondition, (old: number, deadline: number) => 
   LT: (old, deadline) => deadline < old,
 }
 
-const openHash = (host: CollectionHost, [key = NO_BYTES]: readonly Buffer[]): Hash => Hash.open(host, key)
+const openHash = (host: CollectionHost, [key = NO_BYTES]: readonly Buffer[]): RedisHash =>
+  RedisHash.open(host, key)
 
 const eventOf = ({ now }: CollectionHost, deadline: number): EventName =>
   deadline === Infinity ? 'hpersist' : deadline <= now ? 'hdel' : 'hexpire'
@@ -38,7 +39,7 @@ const eventOf = ({ now }: CollectionHost, deadline: number): EventName =>
 /** Gives the deadline to each field that meets the condition, and returns the replies of HEXPIRE. A repeated name sees its earlier change. */
 function changeDeadlines(
   host: CollectionHost,
-  hash: Hash,
+  hash: RedisHash,
   names: readonly Buffer[],
   deadline: number,
   condition?: FieldCondition,
@@ -64,7 +65,7 @@ function changeDeadlines(
 /** Returns the values that the fields had before the change. */
 function getAndChange(
   host: CollectionHost,
-  hash: Hash,
+  hash: RedisHash,
   names: readonly Buffer[],
   deadline: number,
 ): (Buffer | null)[] {

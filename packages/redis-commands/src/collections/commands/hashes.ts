@@ -5,7 +5,7 @@ import { CommandError } from '../../errors.ts'
 import { addIntegers, formatDecimal, parseDecimal } from '../../arithmetic.ts'
 import { MapReply, OK, PairsReply } from '../../reply.ts'
 import { type Handler, reading, writing } from '../command.ts'
-import { Hash } from '../hash.ts'
+import { RedisHash } from '../hash.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'
 import { type Item, NO_BYTES } from '../../formats/page.ts'
@@ -13,11 +13,11 @@ import { packedDictionary, packedRange, packValue } from './packed-ranges.ts'
 import { fieldsOf, refuse } from './parsing.ts'
 import { parseSample, sample } from './sampling.ts'
 
-const openHash = (host: CollectionHost, key: Buffer = NO_BYTES): Hash => Hash.open(host, key)
+const openHash = (host: CollectionHost, key: Buffer = NO_BYTES): RedisHash => RedisHash.open(host, key)
 
 /** HSET and its relatives remove the deadlines of their fields, whereas an increment keeps them. */
 function setFields(
-  hash: Hash,
+  hash: RedisHash,
   fields: readonly Item[],
   event: 'hset' | 'hincrby' | 'hincrbyfloat' = 'hset',
 ): number {

@@ -6,7 +6,7 @@ import type { Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import { type Handler, reading } from '../command.ts'
 import { Dictionary } from '../dictionary.ts'
-import { Hash } from '../hash.ts'
+import { RedisHash } from '../hash.ts'
 import { formatScore } from '../score.ts'
 import { SortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
@@ -95,7 +95,9 @@ const scan =
     const fitting = Math.min(count, COUNT_MAX, Math.ceil(REPLY_BYTES_TARGET / collection.memberBytes))
     const { members, next } = scanStep(collection, Number(cursor), fitting)
     const live =
-      type === 'hash' ? new Hash(host, key, collection).withoutExpired(members, ([name]) => name) : members
+      type === 'hash'
+        ? new RedisHash(host, key, collection).withoutExpired(members, ([name]) => name)
+        : members
     const found = pattern === null ? live : matching(collection, live, pattern)
     return [String(next), hasValues ? (found.flat() as Reply[]) : found.map(([name]) => name)]
   }

@@ -15,16 +15,7 @@ import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { HarnessUsageError } from '../../shared/os/errors.ts'
 import { printLine } from '../../shared/command-line/output.ts'
 
-const FILES = [
-  'type/string',
-  'type/incr',
-  'expire',
-  'protocol',
-  'scan',
-  'quit',
-  'pubsub',
-  'tracking',
-]
+const FILES = ['type/string', 'type/incr', 'expire', 'protocol', 'scan', 'quit', 'pubsub', 'tracking']
 const FIELD_EXPIRY = 'type/hash-field-expire'
 /** These files run from an adapted copy. `type/list-2` is left out, because `TAGS` excludes all its tests. */
 const ADAPTED_FILES = [

@@ -26,7 +26,8 @@ export const luaAnswers: NamedRun = checkRun({
 })
 
 async function compare(ports: readonly number[], firstSeed: number, scripts: number): Promise<string[]> {
-  const clients = await Promise.all(ports.map((port) => RespClient.open(port)))
+  const open = (): Promise<RespClient[]> => Promise.all(ports.map((port) => RespClient.open(port)))
+  let clients = await open()
   const send = (command: readonly Buffer[]): Promise<string[]> =>
     Promise.all(clients.map((client) => client.request(command)))
   const violations: string[] = []
@@ -48,7 +49,12 @@ async function compare(ports: readonly number[], firstSeed: number, scripts: num
     for (const library of LIBRARIES) if (script.includes(`${library}.`)) note(`use ${library}`)
     if (expected.startsWith('-')) note('end with an error')
     if (found === expected) note('have the same reply')
-    else violations.push(`seed ${seed}: ${script}\n  Redis:   ${expected}\n  Quorate: ${found}`)
+    else if (expected.startsWith('-') && found.startsWith(`${expected} `)) {
+      // Redis 8.8.0 leaves the line breaks in an uncaught error, so the rest of its text would pass for the next reply.
+      note('have an error that Redis breaks into lines')
+      for (const client of clients) client.close()
+      clients = await open()
+    } else violations.push(`seed ${seed}: ${script}\n  Redis:   ${expected}\n  Quorate: ${found}`)
   }
   for (const client of clients) client.close()
   for (const what of [...counts.keys()].toSorted())

@@ -119,13 +119,13 @@ groups:
         annotations:
           summary: The 99th percentile of log writes on {{ $labels.node }} is {{ $value }} s.
           task: docs/operations/tasks.md#when-the-cluster-is-slow
-      # A full Redis database refuses the first attempt of each SET, even of one that then succeeds. QuorateDatabaseFull reports that.
+      # A full Redis database or shard refuses the first attempt of each SET, even of one that then succeeds. Other alerts report that.
       - alert: QuorateOverloaded
         expr: >-
           sum by (job, node) (rate(quorate_client_requests_total{outcome="OVERLOADED"}[5m])) > 0
           unless (
-            sum by (job, node) (rate(quorate_overloaded_total{reason!~"protected_entries|eviction"}[5m])) == 0
-            and on (job) ALERTS{alertname="QuorateDatabaseFull"}
+            sum by (job, node) (rate(quorate_overloaded_total{reason!~"protected_entries|cache_full|eviction"}[5m])) == 0
+            and on (job) ALERTS{alertname=~"QuorateDatabaseFull|QuorateShardFull"}
           )
         for: 5m
         labels: { severity: warning }
@@ -151,6 +151,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Redis database {{ $labels.database }} is {{ $value | humanizePercentage }} full, and evicts nothing.
+          task: docs/operations/tasks.md#when-a-redis-database-is-full
+      - alert: QuorateShardFull
+        expr: max by (job, shard) (quorate_shard_fill_ratio) > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Shard {{ $labels.shard }} is {{ $value | humanizePercentage }} full, and evicts nothing.
           task: docs/operations/tasks.md#when-a-redis-database-is-full
       # Evictions are normal, but at this rate few entries stay long enough to be useful.
       - alert: QuorateEvictions

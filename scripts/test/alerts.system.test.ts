@@ -44,6 +44,7 @@ function soundCluster(job = 'quorate'): Record<string, string | null> {
       [`quorate_client_requests_total{${labels},kind="read",outcome="OVERLOADED"}`, always(7)],
       [`quorate_overloaded_total{${labels},reason="protected_entries"}`, always(7)],
       [`quorate_overloaded_total{${labels},reason="write_queue"}`, always(0)],
+      [`quorate_overloaded_total{${labels},reason="cache_full"}`, always(0)],
       [`quorate_log_write_seconds_bucket{${labels},le="0.01"}`, '0+600x200'],
       [`quorate_log_write_seconds_bucket{${labels},le="1"}`, '0+600x200'],
       [`quorate_log_write_seconds_bucket{${labels},le="+Inf"}`, '0+600x200'],
@@ -65,6 +66,7 @@ function soundCluster(job = 'quorate'): Record<string, string | null> {
         [`quorate_shard_term{${labels}}`, always(4)],
         [`quorate_shard_bytes{${labels}}`, always(2000)],
         [`quorate_shard_keys{${labels}}`, always(1000)],
+        [`quorate_shard_fill_ratio{${labels}}`, always(0.79)],
         [`quorate_shard_evictions_total{${labels}}`, '0+1x200'],
       ]
     }),
@@ -195,6 +197,12 @@ const cases: readonly (readonly [
     { QuorateSlowDisk: ['n2'] },
   ],
   ['a node is overloaded', refusing, 20, { QuorateOverloaded: nodes }],
+  [
+    'a full shard refuses SETs',
+    changed(changed(sound, /OVERLOADED|cache_full/, '0+9x200'), /fill_ratio.*shard="2"/, always(1)),
+    20,
+    { QuorateShardFull: ['2'] },
+  ],
   ['a full database refuses SETs', full, 20, { QuorateDatabaseFull: ['quorate'] }],
   [
     'a node is overloaded beside a full database',

@@ -11,6 +11,7 @@ import {
   limits,
   type MapNode,
   META_GROUP,
+  NOEVICTION_LEVEL,
   type OperationRefusal,
   type PlanChange,
   type ShardMap,
@@ -86,6 +87,11 @@ function applyPlanChange(
   if (change.holdUpgrade !== undefined) result.heldLevel = change.holdUpgrade ? result.level : 0
   // Checked after all settings, because one change may both label a node and prefer it.
   if (change.preferLeaders !== undefined) requirePreferredNode(map, result)
+  if (result.redis.cachePolicy === 'noeviction' && result.level < NOEVICTION_LEVEL)
+    throw new PlanRefusedError(
+      'MIXED_VERSIONS',
+      'an older node would evict, so cache=noeviction needs a finalized upgrade: upgrade all nodes, then run quorate finalize-upgrade',
+    )
   const drained = applyDrainChange(map, plan, change)
   const maxBytes = result.maxBytes ?? map.bytesMax
   const slots = applySlotChange(fields, plan.slots, change, maxBytes)

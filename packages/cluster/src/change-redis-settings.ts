@@ -1,5 +1,6 @@
 // Applies an operator's change to the settings of the Redis port.
 import {
+  cachePolicies,
   type EvictionPolicy,
   evictionPolicies,
   pinnedDatabases,
@@ -14,16 +15,27 @@ const LOCK_PREFIX_BYTES_MAX = 255
 
 /** `input` is unvalidated client input. Settings that it omits stay as they are. */
 export function applyRedisChange(input: unknown, settings: RedisSettings): RedisSettings {
-  const { standalone, policies, lockPrefixes, ...rest } = requireObject(input, 'redis')
+  const { standalone, policies, cachePolicy, lockPrefixes, ...rest } = requireObject(input, 'redis')
   for (const field of Object.keys(rest)) badRequest(`there is no setting redis.${field}`)
   if (standalone !== undefined && standalone !== true)
     badRequest(standalone === false ? STANDALONE_OFF_REFUSAL : 'standalone can only be true')
   return {
-    ...settings,
+    ...(cachePolicy === undefined ? settings : applyCachePolicy(cachePolicy, settings)),
     standalone: standalone === true || settings.standalone,
     policies: policies === undefined ? settings.policies : applyPolicyChange(policies, settings),
     lockPrefixes: lockPrefixes === undefined ? settings.lockPrefixes : parseLockPrefixes(lockPrefixes),
   }
+}
+
+/** The default is left out, so that the plan stays as the previous release would write it. */
+function applyCachePolicy(input: unknown, settings: RedisSettings): RedisSettings {
+  const cachePolicy =
+    cachePolicies.find((known) => known === input) ??
+    badRequest(`the policy of the cache must be one of ${cachePolicies.join(', ')}`)
+  const changed = { ...settings }
+  if (cachePolicy === 'noeviction') changed.cachePolicy = cachePolicy
+  else delete changed.cachePolicy
+  return changed
 }
 
 function applyPolicyChange(input: unknown, settings: RedisSettings): RedisSettings['policies'] {

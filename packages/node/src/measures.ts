@@ -183,6 +183,8 @@ export interface ShardMeasures extends Pick<ShardStatus, ShardMetricField> {
   readonly sessions: number
   /** Bytes of commands that wait to be proposed. */
   readonly queuedBytes: number
+  /** The fraction of its limit that a shard with the policy `noeviction` uses. 0 for any other shard. */
+  readonly fillRatio: number
 }
 
 /** `answered`, `unknown` (the request may or may not take effect), or the refusal code. */

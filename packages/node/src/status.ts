@@ -406,6 +406,8 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly databases?: readonly DatabaseStatus[]
   /** `bytesMax` when this replica last evicted as the leader. Absent if it has not. */
   readonly bytesMaxAtEviction?: number
+  /** Present if the shard refuses writes at `bytesMax`, instead of evicting. */
+  readonly policy?: 'noeviction'
   /** The slot with the most bytes outside `databases`. Only a leader reports it. */
   readonly largestSlot?: SlotSize
   /** Version of the newest change. Each change raises it, so two reports show how much was written. */

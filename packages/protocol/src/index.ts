@@ -69,6 +69,7 @@ export * from './values/collection.ts'
 export * from './values/field-deadlines.ts'
 export * from './values/large-value.ts'
 export * from './command/command.ts'
+export * from './command/slot-move.ts'
 export * from './command/write-traits.ts'
 export * from './command/write-options.ts'
 export { commandExpansionMax } from './section/command-layout.ts'
@@ -219,6 +220,7 @@ export {
 } from './operator/access-token.ts'
 export {
   defaultRedisSettings,
+  cachePolicies,
   type EvictionPolicy,
   evictionPolicies,
   evictionPolicyOf,
@@ -332,6 +334,7 @@ export {
   LEVEL_MIN,
   VISIBILITY_LEVEL,
   LONG_KEYS_LEVEL,
+  NOEVICTION_LEVEL,
   SPLICE_RANGES_LEVEL,
   VALUE_FILES_LEVEL,
   levelFromFeatures,

@@ -20,6 +20,8 @@ export const FIELD_EXPIRY_LEVEL: number = 17
 
 // The next levels are those of stored data. A follower looks for them in what it is sent, and raises its directory's format first.
 
+/** The level of the cache's policy `noeviction`, of its section, and of the checkpoint header that records it. */
+export const NOEVICTION_LEVEL: number = 17
 /** The level of sections of version 3, of commands with `visibleOnly`, and of the stored answer `undecided`. */
 export const VISIBILITY_LEVEL: number = 17
 /** The level of sections of version 2, of entries with a class, and of flushes. */

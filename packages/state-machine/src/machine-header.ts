@@ -1,4 +1,5 @@
 // The header that a checkpoint stores alongside a shard's rows. It repeats the totals of the rows, so that a missing row is detected.
+import { NOEVICTION_LEVEL } from '@quorate/protocol'
 import { BadStateError } from './rows/bad-state-error.ts'
 import type { Hash } from './hash.ts'
 import { rowReader } from './rows/row-reader.ts'
@@ -19,6 +20,8 @@ export interface MachineHeader {
   readonly isTracked: boolean
   readonly isWatched: boolean
   readonly hasHadPages: boolean
+  /** `ShardState.noevictionEpoch`. It is stored last, and only unless it is 0, so that older releases read all other headers. */
+  readonly noevictionEpoch: number
 }
 
 /**
@@ -36,9 +39,14 @@ const TRACKED = 1
 const WATCHED = 2
 const PAGES = 4
 const MACHINE_BYTES = 69
+const EPOCH_BYTES = 8
+
+/** Returns the level that an encoded header needs, or 0 if every supported release reads it. */
+export const levelOfMachineHeader = ({ length }: Uint8Array): number =>
+  length > MACHINE_BYTES ? NOEVICTION_LEVEL : 0
 
 export function encodeMachineHeader(head: MachineHeader): Uint8Array {
-  const row = rowWriter(MACHINE_BYTES)
+  const row = rowWriter(MACHINE_BYTES + (head.noevictionEpoch > 0 ? EPOCH_BYTES : 0))
   const bits =
     (head.isTracked ? TRACKED : 0) + (head.isWatched ? WATCHED : 0) + (head.hasHadPages ? PAGES : 0)
   row.u8(MACHINE_FORMATS[bits] ?? 0)
@@ -53,6 +61,7 @@ export function encodeMachineHeader(head: MachineHeader): Uint8Array {
     row.u32(hash.low)
     row.u32(hash.high)
   }
+  if (head.noevictionEpoch > 0) row.number(head.noevictionEpoch)
   return row.finish()
 }
 
@@ -74,6 +83,7 @@ export function decodeMachineHeader(bytes: Uint8Array): MachineHeader {
     isTracked: (bits & TRACKED) !== 0,
     isWatched: (bits & WATCHED) !== 0,
     hasHadPages: (bits & PAGES) !== 0,
+    noevictionEpoch: row.remaining > 0 ? row.number(1) : 0,
   }
   row.end()
   return head

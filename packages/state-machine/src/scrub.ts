@@ -183,17 +183,12 @@ class ShardScrub implements Scrub {
   }
 
   #compareHead(machine: Uint8Array): void {
-    const { clock, lastVersion, isTracked, isWatched, hasHadPages } = decodeMachineHeader(machine)
     const slotHash = { ...this.#totals.slotHash }
     addHash(slotHash, this.#flushes.hash())
     // The header's encoding is canonical, so comparing bytes is equivalent to comparing fields.
     const rebuilt = encodeMachineHeader({
+      ...decodeMachineHeader(machine),
       group: this.#group,
-      clock,
-      lastVersion,
-      isTracked,
-      isWatched,
-      hasHadPages,
       ...this.#totals,
       slotHash,
     })

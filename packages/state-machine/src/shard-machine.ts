@@ -74,6 +74,7 @@ export class ShardMachine implements ShardState {
   readonly flushes: ShardState['flushes'] = this.#slots.flushes
   flushedPrefixes: readonly Uint8Array[] = []
   hasHadPages = false
+  noevictionEpoch = 0
   isPartlyApplied = false
   pageChanges: readonly EntryChange[] = noChanges
   versionBeforeEntry = 0
@@ -306,6 +307,7 @@ export class ShardMachine implements ShardState {
       firstVersion: parts === null ? null : this.#lastVersion + 1,
       isTracked: this.#isTracked,
       isWatched: this.#isWatched,
+      noevictionEpoch: this.noevictionEpoch,
       slotChange: null,
       slots: this.#slots,
       sessions: this.#sessions,
@@ -348,6 +350,7 @@ export class ShardMachine implements ShardState {
     this.#lastVersion = context.lastVersion
     this.#isTracked = context.isTracked
     this.#isWatched = context.isWatched
+    this.noevictionEpoch = context.noevictionEpoch
     this.#slotChange = context.slotChange
     this.#clock = context.clock
     this.#appliedIndex = index
@@ -476,6 +479,7 @@ export class ShardMachine implements ShardState {
     // The flags are hashed only when set, so that the hash otherwise matches that of older releases without the flags.
     const numbers = [this.group, this.#clock, this.#lastVersion, ...(this.#isTracked ? [1] : [])]
     if (this.#isWatched) numbers.push(2)
+    if (this.noevictionEpoch > 0) numbers.push(3, this.noevictionEpoch)
     return hashToHex(hashOf([...numbers, slots.low, slots.high, sessions.low, sessions.high], []))
   }
 
@@ -494,6 +498,7 @@ export class ShardMachine implements ShardState {
       isTracked: this.#isTracked,
       isWatched: this.#isWatched,
       hasHadPages: this.hasHadPages,
+      noevictionEpoch: this.noevictionEpoch,
     }
   }
 
@@ -510,6 +515,7 @@ export class ShardMachine implements ShardState {
     this.#isTracked = head.isTracked
     this.#isWatched = head.isWatched
     this.hasHadPages = head.hasHadPages
+    this.noevictionEpoch = head.noevictionEpoch
     // The header's encoding is canonical, so comparing bytes is equivalent to comparing fields.
     const rebuilt = encodeMachineHeader(this.#head())
     if (rebuilt.some((byte, at) => byte !== checkpoint.machine[at])) {

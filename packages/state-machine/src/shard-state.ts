@@ -112,6 +112,8 @@ export interface ShardState extends ReplicatedState {
    * (docs/internals/watch.md).
    */
   readonly isWatched: boolean
+  /** The epoch of the newest plan in which a leader has seen the cache's policy `noeviction`, or 0. Invariant: it never decreases. */
+  readonly noevictionEpoch: number
   /** The number of slots in state `gone`. Other shards own these slots or soon will, but this shard has not purged their rows yet. */
   readonly goneSlots: number
   /** Returns all slots that left or arrived together with `slot`, in ascending order. */

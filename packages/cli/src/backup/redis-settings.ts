@@ -48,6 +48,8 @@ export function redisSettingsWarnings(header: Pick<BackupHeader, 'redis'>, here:
   const policies = Object.entries(saved.policies)
     .filter(([database, policy]) => here.policies[Number(database)] !== policy)
     .map(([database, policy]) => `${selectedNumber(Number(database))}=${policy}`)
+  if (saved.cachePolicy === 'noeviction' && here.cachePolicy !== 'noeviction')
+    policies.push('cache=noeviction')
   if (policies.length > 0)
     warnings.push(
       `the backup was made with other eviction policies; to get them back, run: quorate redis --eviction-policy ${policies.join(',')}`,

@@ -84,12 +84,14 @@ export interface TargetDeps {
   readonly select: KeySelection
   /** The cluster's size limit; 0 means no limit. */
   readonly bytesMax: number
+  /** False if the cache has the policy `noeviction`. */
+  readonly evicts: boolean
   readonly sleep: (ms: number) => Promise<void>
 }
 
 /** @throws if a database would not fit, or if fields would not expire. */
 export async function inspectTarget(deps: TargetDeps, content: RedisContent): Promise<RestoreTarget> {
-  const { cache, bytesMax } = deps
+  const { cache, bytesMax, evicts } = deps
   if (content.hasFieldDeadlines) await checkFieldExpiry(deps)
   const occupied = new Set<PinnedDatabase>()
   for (const [database, bytes] of content.databaseBytes) {
@@ -105,7 +107,10 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
       raiseLimitHint(needed),
     )
   }
-  return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
+  return {
+    occupied,
+    hasRoomFor: bytesMax === 0 || !evicts ? () => true : roomCheckOf(cache.shardMap(), bytesMax),
+  }
 }
 
 async function checkFieldExpiry({ cache, call }: TargetDeps): Promise<void> {

@@ -45,6 +45,7 @@ export const addRedis: AddCommand = (program, context, finish) => {
       examples(
         ['quorate redis', 'show the settings'],
         ['quorate redis --eviction-policy 1=allkeys-lru', 'keep queues in database 0, and a cache in 1'],
+        ['quorate redis --eviction-policy cache=noeviction', 'keep queues at the cluster port'],
         ['quorate redis --lock-prefixes lock:,redlock:', 'never evict the keys under these prefixes'],
         [STANDALONE_COMMAND, 'open the --redis port of an older cluster'],
       ),
@@ -87,6 +88,7 @@ function change(context: CliContext, options: RedisOptions, flags: RedisFlags): 
     force: options.force === true,
     explain: ({ view: { redis: after = defaultRedisSettings } }) => [
       ...describeRedisSettings(after),
+      ...(before.cachePolicy === 'noeviction' && after.cachePolicy !== 'noeviction' ? [EVICTS_AGAIN] : []),
       ...(after.standalone === before.standalone
         ? []
         : [NO_KEY_MOVES, ...listDatabases(nodes).map(({ database }) => renumbered(database))]),
@@ -94,6 +96,7 @@ function change(context: CliContext, options: RedisOptions, flags: RedisFlags): 
   }))
 }
 
+const EVICTS_AGAIN = 'a full shard will evict any key of the cache, including jobs'
 const NO_KEY_MOVES = `no key will move, so the --redis port will not show the old keys of the databases 0 to 15; to copy them, see ${STANDALONE_STEPS}`
 
 const renumbered = (stored: number): string =>

@@ -164,25 +164,28 @@ async function restore(
     )
   const checking = reportProgress(context, () => 'verifying the backup before restoring')
   const checked = await checkBackup(source, select).finally(() => checking.end())
-  const bytesMax = await fetchSizeLimit(cache, { signal, timeout })
+  const [bytesMax, redis] = await Promise.all([
+    fetchSizeLimit(cache, { signal, timeout }),
+    fetchRedisSettings(cache, { signal, timeout }),
+  ])
+  const evicts = redis?.cachePolicy !== 'noeviction'
   const target = await inspectTarget(
     {
       cache,
       call: { signal, timeout },
       select: selectionOf(options),
       bytesMax,
+      evicts,
       sleep: (ms) => pause(ms, undefined, { signal }),
     },
     checked.content,
   )
   for (const { number } of target.occupied)
     context.err(`warning: database ${selectedNumber(number)} is not empty, so nothing is restored into it\n`)
-  warnIfOverLimit(context, checked, bytesMax)
+  warnIfOverLimit(context, checked, bytesMax, evicts)
   const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
-  const [redis, rateLimiter] = await Promise.all([
-    fetchRedisSettings(cache, { signal, timeout }),
-    openRateLimiter(context, options, { cache, call, chargedBytes: () => checked.chargedBytes }),
-  ])
+  const chargedBytes = (): number => checked.chargedBytes
+  const rateLimiter = await openRateLimiter(context, options, { cache, call, chargedBytes })
   warnOfRedisSettings(context, checked, redis)
   const counts = emptyRestoreCounts()
   const progress = reportProgress(context, () => progressOf(counts, checked))
@@ -235,13 +238,18 @@ async function printSummary(
 const describeOrigin = ({ createdAt, cluster }: BackupHeader): string =>
   `made at ${escapeLine(createdAt)} of cluster ${escapeLine(cluster)}`
 
-/** Restoring more than the size limit causes evictions, which would be hard to explain without this warning. */
-function warnIfOverLimit(context: CliContext, { wanted, content }: CheckedBackup, bytesMax: number): void {
+/** Restoring more than the size limit causes evictions or refusals, which would be hard to explain without this warning. */
+function warnIfOverLimit(
+  context: CliContext,
+  { wanted, content }: CheckedBackup,
+  bytesMax: number,
+  evicts: boolean,
+): void {
   const bytes = [...content.databaseBytes.values()].reduce((rest, pinned) => rest - pinned, wanted.bytes)
   if (bytesMax === 0 || bytes <= bytesMax) return
   const [has, keeps] = [humanBytes(bytes), humanBytes(bytesMax)]
   context.err(
-    `warning: the backup has ${has} to restore, but the cluster's size limit is ${keeps}: the excess will be evicted\n`,
+    `warning: the backup has ${has} to restore, but the cluster's size limit is ${keeps}: the excess will be ${evicts ? 'evicted' : 'refused'}\n`,
   )
 }
 

@@ -4,6 +4,7 @@ import type { ClusterView } from '@quorate/client'
 import { escapeLine, humanBytes } from '@quorate/inspection'
 import {
   defaultRedisSettings,
+  isDefaultRedisSettings,
   PINNED_DATABASE_FRACTION,
   QuorateError,
   STANDALONE_COMMAND,
@@ -54,6 +55,6 @@ function describe(
       ...limits,
       `an earlier release created this cluster, so its Redis port is closed until you run: ${STANDALONE_COMMAND} --endpoints ${addresses.join()}`,
     ]
-  const hasSettings = Object.keys(redis.policies).length > 0 || redis.lockPrefixes !== null
+  const hasSettings = !isDefaultRedisSettings({ ...redis, standalone: false })
   return [...limits, ...(hasSettings ? describeRedisSettings(redis).map((line) => `Redis ${line}`) : [])]
 }

@@ -4,15 +4,22 @@ import { humanBytes, humanDuration, pluralize } from '@quorate/inspection'
 
 /** A peak within this factor of the final excess is covered by the word "about". */
 const PEAK_FACTOR = 1.1
+const NOTHING = 'nothing will be evicted'
 
 /**
  * Only the byte counts are reliable: the forecast's entry count and duration assume average-sized entries, but the least used entries may
  * be much smaller or larger.
  */
-export function explainEvictions({ forecast, maxBytes = 0, slots }: ClusterView): string[] {
+export function explainEvictions({ forecast, maxBytes = 0, slots, redis }: ClusterView): string[] {
   if (forecast === undefined) return []
   const movesSlots = maxBytes > 0 && (slots?.left ?? 0) > 0
   const { bytes, peakBytes = bytes, ms, unknownShards = [] } = forecast
+  if (redis?.cachePolicy === 'noeviction')
+    return [
+      bytes === 0
+        ? NOTHING
+        : `${NOTHING}, but full shards will refuse new data until you delete about ${humanBytes(bytes)} or raise the limit`,
+    ]
   const sentences: string[] = []
   if (bytes > 0)
     sentences.push(
@@ -27,5 +34,5 @@ export function explainEvictions({ forecast, maxBytes = 0, slots }: ClusterView)
     sentences.push(
       `an unknown amount may be evicted: ${pluralize(unknownShards.length, 'shard')} gave no sizes, because a leader is missing or slow`,
     )
-  return sentences.length === 0 ? ['nothing will be evicted'] : sentences
+  return sentences.length === 0 ? [NOTHING] : sentences
 }

@@ -76,6 +76,11 @@ class Site {
   }
 
   async typed(...args: string[]): Promise<void> {
+    const { code, err } = await this.tried(...args)
+    expect(code, err).toBe(0)
+  }
+
+  async tried(...args: string[]): Promise<{ code: number; err: string }> {
     let err = ''
     const code = await run([...args, '--rate', '0', '--endpoints', this.node.status().clientAddress], {
       ...({} as CliContext),
@@ -86,7 +91,7 @@ class Site {
       screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
       connect: (addresses, options) => connectFromHere({}, addresses, options),
     })
-    expect(code, err).toBe(0)
+    return { code, err }
   }
 }
 
@@ -133,3 +138,24 @@ test('a cluster that holds only sessions refuses no write when it is full', asyn
   const { bytes, evictions } = site.node.status().shards.find(({ group }) => group === 1)
   expect([bytes > 0.9 * LIMIT, evictions > 2_000]).toEqual([true, true])
 }, 120_000)
+
+test('a restore into a cache that never evicts refuses the excess, and resumes under a higher limit', async () => {
+  const file = path.join(directory, 'refusing.bak')
+  const site = await Site.start('refusing')
+  const keys = Array.from({ length: 60 }, (_, at) => `page:${at}`)
+  const stored = async (): Promise<number> => (await Array.fromAsync(site.cache.scan(''))).length
+  await site.cache.admin.apply({ redis: { cachePolicy: 'noeviction' } })
+  await Promise.all(keys.map((key) => site.cache.set(key, PAGE)))
+  await site.typed('backup', file)
+  await Promise.all(keys.map((key) => site.cache.del(key)))
+  await site.cache.set('older', PAGE)
+  await site.cache.admin.apply({ maxBytes: LIMIT / 2 })
+  expect(await site.tried('restore', file)).toEqual({
+    code: 1,
+    err: expect.stringContaining('the excess will be refused'),
+  })
+  expect(await stored()).toBeGreaterThan(40)
+  await site.cache.admin.apply({ maxBytes: LIMIT })
+  await site.typed('restore', file)
+  expect(await stored()).toBe(keys.length + 1)
+})

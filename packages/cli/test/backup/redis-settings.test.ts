@@ -20,3 +20,11 @@ test('only the backup of a cluster that was not standalone points to the copy of
     expect(oldKeysNote(header)).toContain('Open the Redis port')
   expect(oldKeysNote({ redis: saved })).toBeNull()
 })
+
+test('a restore warns if it puts the keys of a cache that never evicted into one that does', () => {
+  const refusing = { ...saved, cachePolicy: 'noeviction' } as const
+  expect(redisSettingsWarnings({ redis: refusing }, saved)).toEqual([
+    expect.stringContaining('--eviction-policy cache=noeviction'),
+  ])
+  expect(redisSettingsWarnings({ redis: refusing }, refusing)).toEqual([])
+})

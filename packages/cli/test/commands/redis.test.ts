@@ -74,3 +74,26 @@ test.each([
   const { code, err } = await openRedis().type('redis', flag, value, '--yes')
   expect([code, err]).toEqual([2, expect.stringContaining(message)])
 })
+
+test('redis sets the policy of the cache only by its name, and says when it will evict again', async () => {
+  const terminal = openRedis()
+  const { admin } = terminal.cache
+  const set = (policy: string) => terminal.type('redis', '--eviction-policy', policy, '--yes')
+  await set('noeviction')
+  expect(admin.requests).not.toMatchObject([{ redis: { cachePolicy: 'noeviction' } }])
+  expect((await set('cache=volatile-lru')).code).toBe(2)
+  expect((await set('cache=noeviction')).err).toContain('noeviction in the cache')
+  expect(admin.requests.at(-1)).toEqual({ redis: { policies: {}, cachePolicy: 'noeviction' } })
+  admin.current = { ...admin.current, redis: { ...defaultRedisSettings, cachePolicy: 'noeviction' } }
+  expect((await set('cache=allkeys-lru')).err).toContain('will evict any key of the cache')
+})
+
+test('a change under noeviction says how much keeps the shards full', async () => {
+  const terminal = openRedis()
+  const forecast = { maxBytesLeast: 0, bytes: 2 ** 20, entries: 1, ms: 1 }
+  const redis = { ...defaultRedisSettings, cachePolicy: 'noeviction' } as const
+  terminal.cache.admin.follows = () => ({ forecast, redis })
+  expect((await terminal.type('rebalance', 'set', '--max-bytes', '1GiB', '--dry-run')).out).toMatch(
+    /nothing will be evicted, but .* delete about 1.0 MiB/,
+  )
+})

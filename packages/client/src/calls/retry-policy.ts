@@ -87,7 +87,8 @@ export const endsCall = (call: Call, failure: Failure): boolean =>
   isFinal(failure.code) || (call.isShared && mayConcernOnePart(failure)) || neverFits(call, failure)
 
 const neverFits = (call: Call, { reason }: Pick<Failure, 'code' | 'reason'>): boolean =>
-  reason === 'protected_entries' ? call.failsWhenFull : isTooLargeSnapshot(call, reason)
+  reason === 'cache_full' ||
+  (reason === 'protected_entries' ? call.failsWhenFull : isTooLargeSnapshot(call, reason))
 
 /** A read of a transaction cannot be split, unlike a batch of reads. */
 const isTooLargeSnapshot = (call: Call, reason: Failure['reason']): boolean =>

@@ -16,6 +16,8 @@ import {
   limits,
   type Position,
   type Result,
+  describeOverload,
+  pinnedDatabaseOf,
 } from '@quorate/protocol'
 import { keyName } from '../api/key.ts'
 import type { SetBody } from '../api/set-body.ts'
@@ -84,7 +86,7 @@ export class LargeValues {
     const program = { key, body, isReadOnly: false, isLarge: true, entryClass }
     const sent = new ProgramCall(program, this.#calls.now, call.timeoutMs, (result) => {
       call.attempts = sent.attempts
-      const ended = repliedIn(result)
+      const ended = repliedIn(result, key)
       if ('failure' in ended) return call.failed(ended.failure, ended.outcome)
       const { position, group } = ended
       return call.finish({ type: 'applied', position, result: writeResultOf(ended) }, group, undefined)
@@ -132,7 +134,7 @@ export class LargeValues {
     const readers = new Set<Reader>()
     const sent = new ProgramCall(program, this.#calls.now, timeoutMs, (result) => {
       this.#reads.delete(name)
-      const ended = repliedIn(result)
+      const ended = repliedIn(result, key)
       const shared = 'failure' in ended ? ended : { answer: readAnswerOf(ended), group: ended.group }
       for (const reader of readers) reader(shared, readers.size === 1)
     })
@@ -160,11 +162,13 @@ function readAnswerOf({ integers, value, position }: Replied): AppliedAnswer {
   return { type: 'applied', position: { ...position, t }, result }
 }
 
-function repliedIn(ended: CallResult): Replied | Failed {
+function repliedIn(ended: CallResult, key: Uint8Array): Replied | Failed {
   if ('failure' in ended) return ended
   const { result, position } = ended.answer
   assert(result.type === 'program', 'the link accepted another result for a program')
   if (result.status === 'tooLarge') return refusalOf(Buffer.from(result.reply).toString())
+  if (result.status === 'databaseFull' && pinnedDatabaseOf(key) === undefined)
+    return notDone({ code: 'OVERLOADED', reason: 'cache_full', message: describeOverload('cache_full') })
   if (result.status === 'pinnedFull' || result.status === 'databaseFull')
     return notDone({
       code: 'OVERLOADED',

@@ -75,9 +75,10 @@ const valueOf = (answer: Answer): Value | null | Refused =>
 const resultOf = (answer: Answer): Result =>
   answer.type === 'applied' ? answer.result : assert.fail('a series was only partly executed')
 
-/** Returns null if a shard has refused a shared call. */
+/** Returns null if a shard has refused a shared call, or a full cache a write that may only overwrite. */
 function answersOf(end: KeysResult, isShared: boolean): readonly Answer[] | null {
   if ('answers' in end) return end.answers
   if (isShared && end.outcome === 'not-done' && mayConcernOnePart(end.failure)) return null
+  if (end.outcome === 'not-done' && end.failure.reason === 'cache_full') return null
   throw errorOf(end.failure, end.outcome)
 }

@@ -16,7 +16,7 @@ import { linkTo } from '../route.ts'
 import { bar, type ViewProps } from './parts.ts'
 
 const SPARKLINE_SAMPLES = 60
-/** A database that is this full is shown as a warning, because it refuses writes at its limit instead of evicting. */
+/** A database or cache that is this full is shown as a warning, if it refuses writes at its limit instead of evicting. */
 const NEARLY_FULL = 0.8
 
 const UNKNOWN = 'unknown'
@@ -76,7 +76,7 @@ export function Tiles({ picture }: ViewProps): Markup {
     </dl>
     ${
       totals !== null &&
-      totals.databases.length > 0 &&
+      (totals.databases.length > 0 || totals.policy !== undefined) &&
       html`<ul class="panel databases">
         ${cacheUsage(totals)}${totals.databases.map(databaseUsage)}
       </ul>`
@@ -121,11 +121,13 @@ function sparkline(series: Series): Markup {
   </svg>`
 }
 
-const cacheUsage = ({ bytes, maxBytes }: CacheTotals): Markup =>
-  html`<li>
+const cacheUsage = ({ bytes, maxBytes, policy }: CacheTotals): Markup =>
+  html`<li class=${policy !== undefined && maxBytes > 0 && bytes > maxBytes * NEARLY_FULL ? 'warn' : ''}>
     <a href=${linkTo('keys', { db: '0' })}>Cache</a>
     ${maxBytes > 0 && bar(bytes / maxBytes)}
-    <span class="note">${usageText(bytes, maxBytes)}</span>
+    <span class="note"
+      >${`${usageText(bytes, maxBytes)}${policy === undefined ? '' : ', never evicted'}`}</span
+    >
   </li>`
 
 const databaseUsage = ({

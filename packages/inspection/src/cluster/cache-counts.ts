@@ -18,6 +18,8 @@ export interface CacheTotals extends CacheCounts {
   readonly bytes: number
   /** 0 is no limit. */
   readonly maxBytes: number
+  /** Present if a full shard refuses writes, instead of evicting. */
+  readonly policy?: 'noeviction'
   /** The Redis databases from 16 to 31 that are in use. Each has its own limit. */
   readonly databases: readonly {
     readonly database: number

@@ -32,6 +32,7 @@ export function cacheTotals(
     bytes: sum(contents.map((shard) => shard.bytes - databaseBytes(shard))),
     // Prefer the limit that the nodes report, because a client gets no new map when only the limit changes.
     maxBytes: newest?.maxBytes ?? map.bytesMax,
+    ...(contents.some(({ policy }) => policy === 'noeviction') && { policy: 'noeviction' }),
     ...reads,
     hits: Math.max(0, reads.hits),
     misses: Math.max(0, reads.misses),

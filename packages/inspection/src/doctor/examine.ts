@@ -23,7 +23,7 @@ import {
   blockedMoves,
   skippedNodes,
 } from './plan-checks.ts'
-import { fullPinnedQuotas } from './pinned-checks.ts'
+import { fullPinnedQuotas, fullShards } from './pinned-checks.ts'
 import { closedRedisPorts, fullPorts } from './port-checks.ts'
 import { decliningReplicas, failingReplicas, laggingReplicas } from './replica-checks.ts'
 import { crowdedShards } from './room-checks.ts'
@@ -69,6 +69,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'disks have space': (info) => [...fullDisks(info), ...endingLogs(info)],
   /** A database of the `--redis` port that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */
   'databases have space': fullDatabases,
+  /** Under `cache=noeviction`, a shard that is 80 % full; from 95 % on, this counts as wrong. */
+  'the cache has space': fullShards,
   /** A shard whose locks and `evict: false` entries fill 80 % of their limit; from 95 % on, this counts as wrong. */
   'protected entries have space': fullPinnedQuotas,
   /** A shard that evicts while the cluster is less than 80 % full, usually because of a large hash tag. */

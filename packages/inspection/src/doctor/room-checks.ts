@@ -113,7 +113,7 @@ function fillsOf({ nodes, map }: ClusterInfo): ShardFill[] {
         bytes,
         quota,
         largeSlot: largestSlot !== undefined && largestSlot.bytes >= LARGE_SLOT * bytes ? largestSlot : null,
-        isEvicting: hasEvicted && !hasGrown && bytes >= SHARD_FULL * quota,
+        isEvicting: leader.policy === undefined && hasEvicted && !hasGrown && bytes >= SHARD_FULL * quota,
         hasEvictingDatabase:
           hasEvicted && databases.some((one) => one.policy !== undefined && one.bytes >= FULL * one.bytesMax),
       },

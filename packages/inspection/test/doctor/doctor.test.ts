@@ -336,8 +336,10 @@ test.each(titled)('the doctor check "%s" reports: %s', (check, what, hint, chang
 const leaderChecks = ['leaders are near', 'leaders can be preferred']
 /** The cases of these checks are in stability-checks.test.ts. */
 const stabilityChecks = ['links are stable', 'elections are rare']
-/** The cases of these checks are in room.test.ts, pinned-checks.test.ts and port-checks.test.ts. */
-const roomChecks = ['shards have room', 'protected entries have space', 'ports have room']
+/** The cases of these checks are in room.test.ts and port-checks.test.ts. */
+const roomChecks = ['shards have room', 'ports have room']
+/** The cases of these checks are in pinned-checks.test.ts. */
+const quotaChecks = ['the cache has space', 'protected entries have space']
 /** The cases of this check are in database-checks.test.ts. */
 const databaseChecks = ['busy databases are apart']
 
@@ -349,6 +351,7 @@ test.each(Object.keys(checks))(
       ...leaderChecks,
       ...stabilityChecks,
       ...roomChecks,
+      ...quotaChecks,
       ...databaseChecks,
       // Its cases are in load-checks.test.ts.
       'threads keep up',
@@ -431,14 +434,14 @@ describe('the doctor command', () => {
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({
       code: 0,
-      out: 'cache: 0 B, no limit\nthe cluster survives the failure of 1 node\nnothing is wrong: 41 checks\n',
+      out: 'cache: 0 B, no limit\nthe cluster survives the failure of 1 node\nnothing is wrong: 42 checks\n',
       err: '',
     })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\ncache: .*\nthe cluster survives .*\nnothing is wrong: 41 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\ncache: .*\nthe cluster survives .*\nnothing is wrong: 42 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

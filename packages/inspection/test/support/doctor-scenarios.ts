@@ -194,6 +194,17 @@ export const scenarios: readonly Scenario[] = [
     ),
     choice: /raise the size limit/,
   },
+  {
+    check: 'the cache has space',
+    fault: 'a cache that never evicts is nearly full',
+    shards: 1,
+    options: () => ({ maxBytes: MIB }),
+    inject: steps(
+      'quorate redis --eviction-policy cache=noeviction --yes',
+      ...Array.from({ length: 18 }, (_, at) => `quorate set job${at} ${'x'.repeat(50_000)}`),
+    ),
+    choice: /raise the size limit/,
+  },
   ...[/disk is broken/, /give up the node/].map((choice): Scenario => ({
     check: 'disks are sound',
     fault: `a disk hangs, and the operator chooses "${choice.source}"`,

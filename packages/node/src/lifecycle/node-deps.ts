@@ -419,6 +419,7 @@ export class NodeDeps implements NodeContext {
       hasLevel: this.level.has,
       requireLevel: this.level.require,
       redisSettings: () => this.plan.record.plan.redis,
+      planEpoch: () => (this.plan.record.isReadable ? this.plan.record.epoch : 0),
       now: this.now,
       idleMs: this.idleMs,
       draw: () => this.random.next(),

@@ -7,7 +7,7 @@ import { servesReads } from './serves-reads.ts'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { HostedReplica } from '../control/hosting/host-replica.ts'
 import type { NodeMeasures, ShardMeasures } from '../measures.ts'
-import { statsWithoutFlushed } from '../shard/database-quotas.ts'
+import { statsWithoutDatabases, statsWithoutFlushed } from '../shard/database-quotas.ts'
 import type { LockFigures } from '../status.ts'
 
 export interface ClientCounts {
@@ -109,6 +109,10 @@ function collectShardMetrics(hosted: HostedReplica, deps: NodeDeps): ShardMeasur
     ...(shard?.state.counts ?? zeroShardCounts),
     sessions,
     queuedBytes: replica.proposals.queuedBytes,
+    fillRatio:
+      shard?.neverEvicts === true && shard.bytesMax > 0
+        ? statsWithoutDatabases(shard.state).bytes / shard.bytesMax
+        : 0,
     snapshotsInstalled: replica.snapshotsInstalled,
   }
 }
@@ -135,6 +139,7 @@ const quarantinedMetrics: ShardMeasures = {
   ...zeroShardCounts,
   sessions: 0,
   queuedBytes: 0,
+  fillRatio: 0,
   snapshotsInstalled: 0,
 }
 

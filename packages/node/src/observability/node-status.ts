@@ -49,6 +49,7 @@ export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex:
     ...(databases.length > 0 && { databases }),
     ...(largestSlot !== null && { largestSlot }),
     ...(bytesMaxAtEviction > 0 && { bytesMaxAtEviction }),
+    ...(shard?.neverEvicts === true && { policy: 'noeviction' }),
     snapshotsInstalled: replica.snapshotsInstalled,
     stateHash: state.stateHash(),
     servesReads: raft.servesReads,

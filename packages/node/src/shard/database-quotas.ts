@@ -21,7 +21,7 @@ import {
 import { ENTRY_OVERHEAD_BYTES, type ShardState, type ShardStats } from '@quorate/state-machine'
 
 /** A program whose first write removes something may exceed the quota by this factor, so that workers can drain a full queue. */
-const REMOVAL_HEADROOM = 1.25
+export const REMOVAL_HEADROOM = 1.25
 
 /** The shard's own limit, or the slot of a pinned database. */
 export type QuotaId = 'shard' | number

@@ -49,7 +49,7 @@ export class ExpirySweeper {
   /** The callers that wait for the sweep in progress. Null unless a sweep that has waited is in progress. */
   #afterSweep: (() => void)[] | null = null
 
-  /** No sweep waits while `needsSpace` returns true, because an expired pinned entry could make a write fail for good at its quota. */
+  /** No sweep waits while `needsSpace` returns true, because an expired entry could make a write fail for good at its quota. */
   constructor(host: ReplicaHost, replica: Replica<ShardState>, needsSpace: () => boolean) {
     this.#host = host
     this.#replica = replica

@@ -15,6 +15,7 @@ import {
 } from '@quorate/state-machine'
 import { fixed } from '../base/settings.ts'
 import { byteLimitOf } from './byte-limit.ts'
+import { neverEvicts, PolicyRecorder } from './cache-policy.ts'
 import { DatabaseEvictions } from './database-evictions.ts'
 import { type QuotaId, statsWithoutDatabases } from './database-quotas.ts'
 import { type EvictionQuota, Evictor, type EvictorDeps } from './evictor.ts'
@@ -54,6 +55,7 @@ export class ShardEviction implements EvictionQuota {
   readonly #deps: ShardEvictionDeps
   readonly #pendingBytes: () => number
   readonly #evictor: Evictor
+  readonly #recorder: PolicyRecorder
   readonly #shrinkThrottle = new ShrinkThrottle()
   /** Number of consecutive victims skipped because near caches hold them. */
   #skipped = 0
@@ -74,6 +76,7 @@ export class ShardEviction implements EvictionQuota {
     this.#deps = deps
     this.#pendingBytes = pendingBytes
     this.#evictor = new Evictor(deps, this)
+    this.#recorder = new PolicyRecorder(deps)
     this.databases = new DatabaseEvictions({
       ...deps,
       garbageBytes: (slot) =>
@@ -86,7 +89,16 @@ export class ShardEviction implements EvictionQuota {
     return this.#state.appliedIndex >= this.#termStart
   }
 
+  /** True under the policy `noeviction`. */
+  get isOff(): boolean {
+    return neverEvicts(this.#deps.host, this.#state)
+  }
+
   get isEnforced(): boolean {
+    return this.#leads && !this.isOff
+  }
+
+  get #leads(): boolean {
     const { host, replica } = this.#deps
     return (
       replica.isLeader && replica.raft.servesReads && this.hasAppliedEarlierTerms && host.hasLevel(LEVEL_MIN)
@@ -129,13 +141,15 @@ export class ShardEviction implements EvictionQuota {
   maybeEvict(): void {
     // The later parts of a large log entry may free what its earlier parts have added.
     if (this.#state.isPartlyApplied) return
+    this.#recorder.maybeRecord()
     const limit = this.#limit
     const { keys, bytes } = limit === 0 ? noEntries : statsWithoutDatabases(this.#state)
     this.#state.eviction.setUsage({ keys, bytes, limit, isLeader: this.#deps.replica.isLeader })
     if (limit === 0) return this.#shrinkThrottle.end()
-    if (!this.isEnforced) return this.stop()
+    if (!this.#leads) return this.stop()
     this.databases.maybeEvict()
-    this.#evictor.beginRound()
+    if (this.isOff) this.#shrinkThrottle.end()
+    else this.#evictor.beginRound()
   }
 
   stop(): void {

@@ -123,7 +123,7 @@ export class Shard implements ReplicaBehaviour {
     this.#notifier = new KeyspaceNotifier(host, this.#barriers)
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
-    this.#sweeper = new ExpirySweeper(host, replica, () => this.#admission.usesPinnedQuota)
+    this.#sweeper = new ExpirySweeper(host, replica, () => this.#admission.usesFinalQuota)
     const parts = { host, replica, barriers: this.#barriers }
     const deps = { ...parts, sweeper: this.#sweeper, garbage: () => this.#programs }
     this.#eviction = new ShardEviction(deps, () => this.#admission.pendingBytes)
@@ -163,6 +163,11 @@ export class Shard implements ReplicaBehaviour {
     return byteLimitOf(this.#host, this.state)
   }
 
+  /** True under the cache's policy `noeviction`. */
+  get neverEvicts(): boolean {
+    return this.#eviction.isOff
+  }
+
   get bytesMaxAtEviction(): number {
     return this.#eviction.limitAtEviction
   }
@@ -175,7 +180,7 @@ export class Shard implements ReplicaBehaviour {
     return this.#admission.hasRoomForLock(bytes)
   }
 
-  /** Called when the cluster's size limit changes. */
+  /** Called when the cluster's size limit or an eviction policy may have changed. */
   limitChanged(): void {
     this.#eviction.maybeEvict()
   }

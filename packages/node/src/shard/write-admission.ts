@@ -12,6 +12,7 @@ import { ENTRY_OVERHEAD_BYTES, type ShardStats } from '@quorate/state-machine'
 import type { Rejection } from '../base/overloads.ts'
 import type { Requester } from '../base/requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
+import { CacheQuota } from './cache-quota.ts'
 import {
   databaseBytesIn,
   databaseQuotaOf,
@@ -82,6 +83,7 @@ export class WriteAdmission {
   readonly #deps: WriteAdmissionDeps
   readonly #eviction: ShardEviction
   readonly #databases: DatabaseQuotas
+  readonly #cache: CacheQuota
   readonly #full: FullDatabases
   #pending = 0
   #pendingPinned = 0
@@ -97,6 +99,7 @@ export class WriteAdmission {
       (slot) => deps.garbage().replyBytes(slot) ?? 0,
     )
     this.#full = new FullDatabases(deps, this.#databases)
+    this.#cache = new CacheQuota({ ...deps, pendingBytes: () => this.#pending })
   }
 
   stop(): void {
@@ -108,9 +111,9 @@ export class WriteAdmission {
     return this.#pending
   }
 
-  /** True if entries count against a quota for pinned entries. A write that exceeds such a quota fails, and is not repeated. */
-  get usesPinnedQuota(): boolean {
-    return this.#limit > 0 && this.#deps.replica.state.stats.pinnedBytes > 0
+  /** True if entries count against a quota that evicts nothing. A write that exceeds such a quota fails, and is not repeated. */
+  get usesFinalQuota(): boolean {
+    return this.#limit > 0 && (this.#deps.replica.state.stats.pinnedBytes > 0 || this.#eviction.isOff)
   }
 
   /**
@@ -148,7 +151,10 @@ export class WriteAdmission {
       0,
       databases.reduce((rest, [, added]) => rest - added, growth),
     )
-    if (inShard > 0 && !this.#eviction.fitsOrEvicts(inShard)) return 'eviction'
+    if (inShard > 0 && this.#eviction.isOff) {
+      const refusal = this.#cache.refusalOfSection(section, inShard)
+      if (refusal !== null) return refusal
+    } else if (inShard > 0 && !this.#eviction.fitsOrEvicts(inShard)) return 'eviction'
     const pinned = pinsInShard && (pins || pinnedBytes > 0) ? growth : 0
     const ended = this.#reserve({ growth: inShard, pinned, locks, databases, isEstimate: true })
     return {
@@ -162,15 +168,17 @@ export class WriteAdmission {
   admitProgram(growth: ProgramGrowth): ProgramAdmission {
     const admission = this.#judgeProgram(growth)
     if (admission === 'databaseFull') this.#full.refused(growth.slot, growth.pinnedBytes)
-    return admission
+    return admission === 'cache_full' ? 'databaseFull' : admission
   }
 
   /** Returns true if no quota would finally refuse programs that grow the slot by this much. It reserves and evicts nothing. */
-  hasRoom(slot: number, bytes: number): boolean {
+  hasRoom(slot: number, pinnedBytes: number, bytes: number = pinnedBytes): boolean {
     const limit = this.#limit
     if (limit === 0) return true
-    if (isPinnedDatabaseSlot(slot)) return this.#databases.fits(slot, bytes)
-    return this.#stats.pinnedBytes + this.#pendingPinned + bytes <= limit * PINNED_FRACTION
+    const inCache = isPinnedDatabaseSlot(slot) ? bytes - pinnedBytes : bytes
+    if (inCache > 0 && this.#eviction.isOff && !this.#cache.fits(inCache)) return false
+    if (isPinnedDatabaseSlot(slot)) return this.#databases.fits(slot, pinnedBytes)
+    return this.#stats.pinnedBytes + this.#pendingPinned + pinnedBytes <= limit * PINNED_FRACTION
   }
 
   #judgeProgram({
@@ -197,7 +205,10 @@ export class WriteAdmission {
     // A collection under a lock prefix can fill this quota, and must then shrink as one in a full database does.
     if (excess > 0 && !shrinks('pinned'))
       return excess <= this.#deps.garbage().lockGarbageBytes() ? 'eviction' : 'pinnedFull'
-    if (growth > 0 && !this.#eviction.fitsOrEvicts(growth)) return 'eviction'
+    if (growth > 0 && this.#eviction.isOff) {
+      const refusal = this.#cache.refusalOf(growth, removesFirst)
+      if (refusal !== null && !shrinks('all')) return refusal
+    } else if (growth > 0 && !this.#eviction.fitsOrEvicts(growth)) return 'eviction'
     const databases = inDatabase > 0 ? [[slot, inDatabase] as const] : noSlots
     return this.#reserve({ growth, pinned, locks: 0, databases, isEstimate: false })
   }
@@ -222,6 +233,7 @@ export class WriteAdmission {
 
   #count({ growth, pinned, locks, databases, isEstimate }: Reservation, sign: 1 | -1): void {
     this.#pending += sign * growth
+    if (isEstimate) this.#cache.estimatedBytes += sign * growth
     this.#pendingPinned += sign * pinned
     this.#pendingLocks += sign * locks
     for (const [slot, bytes] of databases) this.#databases.reserve(slot, sign * bytes, isEstimate)

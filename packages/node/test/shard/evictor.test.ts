@@ -1,6 +1,6 @@
 // The evictor on the leader of a bounded shard: what it admits, and how it looks for something to evict.
 import type { ShardState } from '@quorate/state-machine'
-import type { Victim } from '@quorate/protocol'
+import { defaultRedisSettings, type Victim } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { EVICT_RETRY_MS, EVICT_IDLE_MS } from '../../src/shard/evictor.ts'
 import { ShardEviction } from '../../src/shard/shard-eviction.ts'
@@ -118,6 +118,8 @@ it('the evictor polls again at once while the eviction hand has more entries to 
   const raft = { servesReads: true, lastIndex: 0 }
   const replica = { group: 1, condition: 'live', isLeader: true, raft, state }
   const host = {
+    redisSettings: () => defaultRedisSettings,
+    planEpoch: () => 0,
     map: { bytesMax: BYTES_MAX },
     settings: { shardBytesMin: BYTES_MAX },
     memory: { admission: 'open' },

@@ -1,5 +1,6 @@
 // What a shard refuses at once, without asking its log or its peers: requests for slots that have left it, and writes for which it has no room.
 import {
+  defaultRedisSettings,
   type Command,
   encodeSection,
   type ErrorCode,
@@ -51,6 +52,8 @@ function shardWith({ gone, isSettled = true, admission = 'open', storedAnswerByt
     step: () => void taken.push('read'),
   }
   const host = {
+    redisSettings: () => defaultRedisSettings,
+    planEpoch: () => 0,
     map: { bytesMax: 0 },
     memory: { admission },
     eligibility: { quorumIsFull: () => false },

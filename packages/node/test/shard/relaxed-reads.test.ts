@@ -1,5 +1,5 @@
 // Every reason for which a leader does not answer by its lease, and a replica does not answer from its own data.
-import type { Answer, ErrorCode } from '@quorate/protocol'
+import { defaultRedisSettings, type Answer, type ErrorCode } from '@quorate/protocol'
 import type { ReadStep, ShardState } from '@quorate/state-machine'
 import { describe, expect, it } from 'vitest'
 import type { ReplicaHost } from '../../src/replication/group/host.ts'
@@ -89,6 +89,8 @@ function shardOf(world: World): Shard {
     step: () => {},
   }
   const host = {
+    redisSettings: () => defaultRedisSettings,
+    planEpoch: () => 0,
     now: () => world.now,
     quiet: {
       leaseVoidedAt: () => world.voidedAt,

@@ -1,5 +1,5 @@
 // Reads whose rows come from the store count only if nothing has changed meanwhile (rule 27).
-import type { Answer, ErrorCode } from '@quorate/protocol'
+import { defaultRedisSettings, type Answer, type ErrorCode } from '@quorate/protocol'
 import type { ReadStep, ShardState } from '@quorate/state-machine'
 import type { StateStore } from '@quorate/storage'
 import { expect, it } from 'vitest'
@@ -38,6 +38,8 @@ function waitingRead() {
     step: () => {},
   }
   const host = {
+    redisSettings: () => defaultRedisSettings,
+    planEpoch: () => 0,
     now: () => 0,
     turn: { at: (_phase: string, run: () => void) => run() },
     store: {

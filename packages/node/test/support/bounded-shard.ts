@@ -1,5 +1,12 @@
 // A bounded shard with a real state, and everything that may happen between a proposal and its application.
-import { type Command, encodeSection, limits, type Section, validateSection } from '@quorate/protocol'
+import {
+  type Command,
+  defaultRedisSettings,
+  encodeSection,
+  limits,
+  type Section,
+  validateSection,
+} from '@quorate/protocol'
 import { type AppliedEntry, createShardState, type ShardState } from '@quorate/state-machine'
 import { ShardEviction } from '../../src/shard/shard-eviction.ts'
 import { WriteAdmission } from '../../src/shard/write-admission.ts'
@@ -59,6 +66,8 @@ export class BoundedShard {
       settings: { shardBytesMin: 0 },
       now: () => 0,
       hasLevel: () => true,
+      redisSettings: () => defaultRedisSettings,
+      planEpoch: () => 0,
       memory: { admission: 'open' },
       turn: { at: () => {} },
       timers: {

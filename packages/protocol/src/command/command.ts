@@ -2,11 +2,12 @@ import type { GroupId, SessionId } from '../identity.ts'
 import { BASE_LEVEL } from '../levels.ts'
 import type { LockAcquisitionInfo } from '../values/lock-value.ts'
 import type { EffectsSection, ProgramResult } from './program.ts'
+import type { MoveSection, PurgeSection, SlotDigest, StageSection } from './slot-move.ts'
 import { limitValueBytes } from '../values/rate-limit.ts'
 import type { CountPage, KeyPage } from '../scan/key-scan.ts'
 import type { Page } from '../scan/scan.ts'
 import { INTEGER_LENGTH, type Value } from '../values/value.ts'
-import type { EntryClass, EntryRetention } from '../values/entry-class.ts'
+import type { EntryClass } from '../values/entry-class.ts'
 
 export type CommandBody = CommandOperation & {
   /**
@@ -215,6 +216,7 @@ export type Section =
   | TrackingMarkSection
   | LockSection
   | WatchedSection
+  | NoevictionSection
   | EffectsSection
 
 export interface CommandSection {
@@ -308,6 +310,13 @@ export interface WatchedSection {
   readonly isWatched: boolean
 }
 
+/** Records that the plan of this epoch has the cache's policy `noeviction` (docs/internals/eviction.md, "A cache that refuses"). */
+export interface NoevictionSection {
+  readonly kind: 'noeviction'
+  readonly group: GroupId
+  readonly planEpoch: number
+}
+
 /**
  * Proposed by the shard's leader to remove the first `limit` expired entries, in (deadline, key) order. Each removal gets its own version.
  */
@@ -335,80 +344,6 @@ export interface EvictSection {
 export interface Victim {
   readonly key: Uint8Array
   readonly version: number
-}
-
-/**
- * The steps that the source or target shard performs in a slot move, except `purge`, which has its own section. `fence` and `own` are used
- * by reconciliation, which reassigns slot owners after a recovery.
- */
-export type MoveStep = 'expect' | 'freeze' | 'accept' | 'drop' | 'thaw' | 'fence' | 'own'
-
-/**
- * Proposed by the shard's leader to apply one step of a move to each of `slots`. A slot is skipped unless it is still in the state produced
- * by an earlier step of the same move. The section gets its own log entry.
- */
-export interface MoveSection {
-  readonly kind: 'move'
-  readonly group: GroupId
-  readonly step: MoveStep
-  /** The id of the move, which is the index of its record in the meta group's log. */
-  readonly move: number
-  /** A non-empty list in ascending order. */
-  readonly slots: readonly number[]
-  /** For `accept`, one digest per slot, as returned by the source's `freeze`. Empty for every other step. */
-  readonly digests: readonly SlotDigest[]
-  /**
-   * The use of `lastVersion` and `clock` depends on the step:
-   * - `accept`: both are the values that the source shard's `freeze` returned.
-   * - `own`: `lastVersion` may be set.
-   * - any other step: both are 0.
-   */
-  readonly lastVersion: number
-  readonly clock: number
-}
-
-/** The count and hash of a slot's entries. Two copies of a slot with the same digest are equal. */
-export interface SlotDigest {
-  readonly count: number
-  /** The two halves of the hash, 32 bits each. */
-  readonly low: number
-  readonly high: number
-}
-
-/**
- * Proposed by the target shard's leader to make the rows of incoming slots match the source. The section holds 1 to `limits.movedRows` rows
- * and gets its own log entry.
- */
-export interface StageSection {
-  readonly kind: 'stage'
-  readonly group: GroupId
-  readonly move: number
-  readonly entries: readonly StagedEntry[]
-  /** Keys that the source does not have. */
-  readonly absent: readonly Uint8Array[]
-}
-
-/** An entry as it was at the source. */
-export interface StagedEntry extends EntryRetention {
-  readonly key: Uint8Array
-  readonly version: number
-  readonly value: Value
-  /** The expiry time on the log clock, in ms; 0 if the entry never expires. */
-  readonly expiresAt: number
-}
-
-/**
- * Proposed by the leader of a move's source or target to delete rows of slots that another shard serves. Each of `slots` that is empty
- * afterwards changes to state `none`. The section gets its own log entry.
- */
-export interface PurgeSection {
-  readonly kind: 'purge'
-  readonly group: GroupId
-  readonly move: number
-  /** A non-empty list in ascending order. */
-  readonly slots: readonly number[]
-  /** At most `limits.movedRows`. */
-  readonly keys: readonly Uint8Array[]
 }
 
 /** A linearizable read of up to 1,000 keys of one shard. Reads are never written to the log. */

@@ -84,7 +84,7 @@ export const largeProgramLimits: LargeProgramLimits = {
  * persisted.
  * - `tooLarge`: the program exceeds `programLimits` or one log entry, or it is read-only and yielded. The reply may name the limit.
  * - `pinnedFull`: the shard's quota for pinned entries is used up.
- * - `databaseFull`: the program would grow a pinned database beyond its quota.
+ * - `databaseFull`: the program would grow a pinned database, or a shard with the policy `noeviction`, beyond its quota.
  * - `replyInRows`: the reply of a large program is too large for the session. The result holds the body of a read-only large program that
  *   returns it (`stored-reply.ts`).
  * - `replyDropped`: a retry of a large program that changed nothing, and whose reply was too large to keep. It may run again under a new name.

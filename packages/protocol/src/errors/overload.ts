@@ -68,6 +68,10 @@ export const overloadReasons = {
     advice:
       'delete some of them, spread them over more hash tags, or raise maxBytes; a database that is a cache may evict instead (`quorate redis --eviction-policy NUMBER=allkeys-lru`); `quorate doctor` shows the sizes',
   },
+  cache_full: {
+    cause: 'the shard is full, and the cache has the policy `noeviction`',
+    advice: 'delete keys, or raise maxBytes',
+  },
   not_ready: {
     cause: 'the shard is changing its leader, moving slots, or waiting for the cluster to raise its level',
     advice: 'try again; if the error persists, run `quorate status`',

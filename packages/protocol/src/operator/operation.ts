@@ -139,7 +139,10 @@ export interface SlotSize {
   readonly bytes: number
 }
 
-/** The effect of a new `maxBytes`, or of slot moves, on one or all shards. */
+/**
+ * The effect of a new `maxBytes`, or of slot moves, on one or all shards. If the cache has the policy `noeviction`, nothing is evicted, and
+ * `bytes` is what has to be deleted before all shards accept new data.
+ */
 export interface LimitForecast {
   /** The smallest limit that still fits the entries with `evict: false`. */
   readonly maxBytesLeast: number

@@ -11,6 +11,9 @@ export const evictionPolicies = ['noeviction', 'volatile-lru', 'allkeys-lru'] as
 /** What a full Redis database does: `noeviction`, `volatile-lru` or `allkeys-lru`, as in Redis's `maxmemory-policy`. */
 export type EvictionPolicy = (typeof evictionPolicies)[number]
 
+/** What a full shard of the cache may do. It evicts by default. */
+export const cachePolicies = ['allkeys-lru', 'noeviction'] as const
+
 /** The settings of the Redis port that all nodes share. */
 export interface RedisSettings {
   /**
@@ -20,6 +23,11 @@ export interface RedisSettings {
   readonly standalone: boolean
   /** The eviction policies of the databases 16 to 31, by number. A database that is not listed has `noeviction`. */
   readonly policies: Readonly<Record<number, EvictionPolicy>>
+  /**
+   * What a full shard does with the keys of the cluster port and of Quorate's client. With `noeviction`, it refuses writes that add data.
+   * Absent for the default, `allkeys-lru`.
+   */
+  readonly cachePolicy?: 'allkeys-lru' | 'noeviction'
   /** Exactly the strings under these prefixes are locks. If null, the port recognises locks by their commands and values. */
   readonly lockPrefixes: readonly string[] | null
 }
@@ -32,22 +40,33 @@ export const STANDALONE_OFF_REFUSAL =
 
 export const defaultRedisSettings: RedisSettings = { standalone: false, policies: {}, lockPrefixes: null }
 
-export const isDefaultRedisSettings = ({ standalone, policies, lockPrefixes }: RedisSettings): boolean =>
-  !standalone && Object.keys(policies).length === 0 && lockPrefixes === null
+export const isDefaultRedisSettings = ({
+  standalone,
+  policies,
+  cachePolicy,
+  lockPrefixes,
+}: RedisSettings): boolean =>
+  !standalone && Object.keys(policies).length === 0 && cachePolicy === undefined && lockPrefixes === null
 
-/** Returns the policy of one of the databases 16 to 31. */
-export const evictionPolicyOf = (plan: { readonly redis: RedisSettings }, database: number): EvictionPolicy =>
-  plan.redis.policies[database] ?? 'noeviction'
+/** Returns the policy of a stored database. The databases 0 to 15 belong to the cache. */
+export const evictionPolicyOf = (
+  { redis }: { readonly redis: RedisSettings },
+  database: number,
+): EvictionPolicy =>
+  pinnedDatabases.some(({ number }) => number === database)
+    ? (redis.policies[database] ?? 'noeviction')
+    : (redis.cachePolicy ?? 'allkeys-lru')
 
 /** Returns null if the value is malformed. Keeps fields that this release does not know. */
 export function parseRedisSettings(value: unknown): RedisSettings | null {
   if (!isRecord(value)) return null
   const settings = { ...defaultRedisSettings, ...value } as Record<keyof RedisSettings, unknown>
-  const { standalone, policies, lockPrefixes } = settings
+  const { standalone, policies, cachePolicy, lockPrefixes } = settings
   const isValid =
     typeof standalone === 'boolean' &&
     isRecord(policies) &&
     Object.entries(policies).every(isPolicyOfDatabase) &&
+    (cachePolicy === undefined || cachePolicies.some((known) => known === cachePolicy)) &&
     (lockPrefixes === null ||
       (Array.isArray(lockPrefixes) && lockPrefixes.every((prefix) => typeof prefix === 'string')))
   return isValid ? (settings as RedisSettings) : null

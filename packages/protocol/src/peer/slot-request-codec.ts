@@ -25,7 +25,7 @@ import { decodeSlots, encodeSlots } from '../operator/slot-move.ts'
 import type { SlotAnswer, SlotRequest } from './slot-request.ts'
 import { decodeValue, encodeValue } from '../values/value.ts'
 import { classIn, ENTRY_FLAGS_MAX, entryFlagsOf, isPinnedIn, PLAIN_FLAGS_MAX } from '../values/entry-class.ts'
-import type { StagedEntry } from '../command/command.ts'
+import type { StagedEntry } from '../command/slot-move.ts'
 
 const move = positive
 const slotsOrNone = converted<readonly number[], Uint8Array>(view, encodeSlots, decodeSlots)

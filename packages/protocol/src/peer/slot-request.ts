@@ -1,6 +1,6 @@
 // The requests that the leader of a slot move's target shard sends to the source shard, and their answers (docs/internals/shards.md,
 // "Moving slots").
-import type { SlotDigest, StagedEntry } from '../command/command.ts'
+import type { SlotDigest, StagedEntry } from '../command/slot-move.ts'
 import type { DirId } from '../identity.ts'
 
 /** A position among the rows of a slot: just past the key `after`, or at the start if `after` is empty. */

@@ -49,6 +49,7 @@ const leadersOnly: ReadonlySet<Section['kind']> = new Set([
   'lock',
   'watched',
   'effects',
+  'noeviction',
 ])
 
 /**
@@ -271,6 +272,8 @@ function readBody(
       return { kind, group, isWatched: reader.flag() }
     case 'mark':
       return { kind, group, isTracked: reader.flag() }
+    case 'noeviction':
+      return { kind, group, planEpoch: reader.positive() }
     default:
       return unreachable(kind)
   }
@@ -308,6 +311,8 @@ function readKind(reader: ByteReader): OtherSection['kind'] {
       return 'effects'
     case sectionKinds.mark:
       return 'mark'
+    case sectionKinds.noeviction:
+      return 'noeviction'
     default:
       return reader.fail('unknown section kind')
   }

@@ -39,6 +39,7 @@ export function sectionBytes(section: Section): number {
       )
     case 'openSession':
     case 'raise':
+    case 'noeviction':
       return SECTION_HEADER_BYTES + 8
     case 'mark':
     case 'watched':
@@ -138,6 +139,9 @@ function writeBody(writer: ByteWriter, section: Section): void {
       return
     case 'mark':
       writer.flag(section.isTracked)
+      return
+    case 'noeviction':
+      writer.positive(section.planEpoch, 'plan epoch')
       return
     case 'raise':
       writer.positive(section.versions, 'versions')

@@ -8,6 +8,7 @@ import {
   ENTRY_CLASSES_LEVEL,
   BASE_LEVEL,
   LONG_KEYS_LEVEL,
+  NOEVICTION_LEVEL,
   SPLICE_RANGES_LEVEL,
   VISIBILITY_LEVEL,
 } from '../levels.ts'
@@ -22,6 +23,7 @@ import {
   SECTION_HEADER_BYTES,
   SECTION_VERSION_CLASSES,
   SECTION_VERSION_VISIBILITY,
+  sectionKinds,
   VERSION_AT,
 } from './section-kind.ts'
 
@@ -47,6 +49,7 @@ function announcedLevel(payload: Uint8Array, from: number): number {
   const view = new DataView(payload.buffer, payload.byteOffset, payload.length)
   for (let at = from; at + SECTION_HEADER_BYTES <= payload.length;) {
     if (payload[at + VERSION_AT] === SECTION_VERSION_VISIBILITY) return VISIBILITY_LEVEL
+    if (payload[at] === sectionKinds.noeviction) return NOEVICTION_LEVEL
     if (payload[at + VERSION_AT] === SECTION_VERSION_CLASSES) level = ENTRY_CLASSES_LEVEL
     if (payload[at] === EFFECTS_WITH_RANGES) level = Math.max(level, SPLICE_RANGES_LEVEL)
     at += Math.max(SECTION_HEADER_BYTES, view.getUint32(at + LENGTH_AT, true))
@@ -97,6 +100,8 @@ function levelOfSection(section: Section): number {
       return levelOfKeys(section.keys)
     case 'lock':
       return levelOfKeys([section.key])
+    case 'noeviction':
+      return NOEVICTION_LEVEL
     // The header of a section of commands has its level.
     case 'commands':
     case 'openSession':

@@ -36,6 +36,7 @@ export const sectionKinds = {
   lock: 13,
   watched: 14,
   effects: 15,
+  noeviction: 18,
 } as const
 /** The wire code of an `evict` section with `inDatabases`. An older node must fail to decode it, or its state would diverge. */
 export const EVICT_IN_DATABASES = 16

@@ -9,7 +9,7 @@ import type {
   SlotDigest,
   StagedEntry,
   StageSection,
-} from '../command/command.ts'
+} from '../command/slot-move.ts'
 import { limits } from '../limits.ts'
 import { readValue, valueLength, writeValue } from '../values/value.ts'
 import { classIn, entryFlagsOf, isPinnedIn, readEntryFlags } from '../values/entry-class.ts'

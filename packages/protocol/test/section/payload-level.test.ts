@@ -8,6 +8,7 @@ import {
   levelOfPayload,
   limits,
   LONG_KEYS_LEVEL,
+  NOEVICTION_LEVEL,
   type Section,
 } from '../../src/index.ts'
 import { section } from '../support/arbitraries.ts'
@@ -62,11 +63,20 @@ test('a new level teaches `levelOfPayload`, `levelOfRow` and `levelOfFrame` what
       expect(levelOfPayload(payload, allowed)).toBe(SPLICE_RANGES_LEVEL)
 })
 
+test('the record of noeviction needs its level, also behind another section', () => {
+  const payload = payloadOf([
+    { kind: 'tick', group: 1 },
+    { kind: 'noeviction', group: 1, planEpoch: 9 },
+  ])
+  for (const allowed of [0, NOEVICTION_LEVEL - 1])
+    expect(levelOfPayload(payload, allowed)).toBe(NOEVICTION_LEVEL)
+})
+
 test('an entry needs the level of long keys if and only if one of its keys is long', async () => {
   await fc.assert(
     fc.property(
       fc.array(
-        section.filter((one) => encodeSection(one)[1] === 1),
+        section.filter((one) => encodeSection(one)[1] === 1 && one.kind !== 'noeviction'),
         { minLength: 1, maxLength: 3 },
       ),
       (sections) => {

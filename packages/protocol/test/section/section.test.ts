@@ -148,6 +148,7 @@ describe('validateSection', () => {
     { kind: 'mark', group: 1, isTracked: true },
     { kind: 'lock', group: 1, key: text('k'), epoch: 1, version: 3, claim: null, hasExpired: false },
     { kind: 'watched', group: 1, isWatched: true },
+    { kind: 'noeviction', group: 1, planEpoch: 7 },
     { kind: 'raise', group: 1, versions: 4_294_967_296 },
     { kind: 'evict', group: 1, victims: [{ key: text('k'), version: 3 }] },
   ])('validateSection refuses a $kind section from a client and accepts it from the log', (leaders) => {

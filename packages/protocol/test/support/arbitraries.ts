@@ -289,12 +289,12 @@ export const section: fc.Arbitrary<Section> = fc.oneof(
     }),
   },
   {
-    weight: 1,
-    arbitrary: fc.record({ kind: fc.constant('mark' as const), group, isTracked: fc.boolean() }),
-  },
-  {
-    weight: 1,
-    arbitrary: fc.record({ kind: fc.constant('watched' as const), group, isWatched: fc.boolean() }),
+    weight: 3,
+    arbitrary: fc.oneof(
+      fc.record({ kind: fc.constant('mark' as const), group, isTracked: fc.boolean() }),
+      fc.record({ kind: fc.constant('watched' as const), group, isWatched: fc.boolean() }),
+      fc.record({ kind: fc.constant('noeviction' as const), group, planEpoch: fc.integer({ min: 1 }) }),
+    ),
   },
   {
     weight: 1,

@@ -17,7 +17,7 @@ export interface WriteCall {
   /** The size of the keys and values. */
   readonly bytes: number
   readonly isAborted: AbortCheck | undefined
-  /** Gets `REFUSED` if the shard has refused writes to a pinned database. They have had no effect. */
+  /** Gets `REFUSED` if the shard has refused writes to a pinned database or a full cache. They have had no effect. */
   readonly resolve: (results: readonly Result[] | Refused) => void
   readonly reject: (error: unknown) => void
 }

@@ -35,10 +35,10 @@ type Section = (context: Context, measured: Measurement, hasNames: boolean) => L
 export const modeOf = ({ isCluster }: ServerInfo): string => (isCluster ? 'cluster' : 'standalone')
 
 /** Returns the eviction policy of the selected database. Job queues read it to check that their keys are never evicted. */
-export const evictionPolicyOf = ({ client, server, topology }: Context): string => {
-  if (isPinnedDatabase(client.database)) return server.policyOf(client.database)
-  return topology().bytesMax === 0 ? 'noeviction' : 'allkeys-lru'
-}
+export const evictionPolicyOf = ({ client, server, topology }: Context): string =>
+  isPinnedDatabase(client.database) || topology().bytesMax > 0
+    ? server.policyOf(client.database)
+    : 'noeviction'
 
 /** Returns a size both as a number and in the style of Redis, as in `1.50M`. */
 function sizeLines(name: string, bytes: number): Lines {

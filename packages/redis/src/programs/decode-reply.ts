@@ -34,12 +34,17 @@ const pinnedFull = new ErrorReply(
   "OOM locks and other non-evictable entries have reached their limit (10% of their shard's share of --max-bytes): delete some, raise --max-bytes, or name the locks with: quorate redis --lock-prefixes PREFIXES; nothing was done",
 )
 
+const cacheFull = new ErrorReply(
+  'OOM the shard of this key has reached its share of --max-bytes, and the cache has the policy noeviction: delete keys, or raise --max-bytes; nothing was done',
+)
+
 /** The command line knows a database only under its number at the plain port. */
 function databaseFull(stored: number): ErrorReply {
   const number = pinnedDatabases.findIndex((one) => one.number === stored)
+  if (number < 0) return cacheFull
   return new ErrorReply(
     'OOM this database has reached its limit (half of --max-bytes), and its policy evicts nothing more: delete keys, raise --max-bytes, ' +
-      `or for a cache run: quorate redis --eviction-policy ${number < 0 ? 'NUMBER' : number}=allkeys-lru (--lock-prefixes keeps its locks); nothing was done`,
+      `or for a cache run: quorate redis --eviction-policy ${number}=allkeys-lru (--lock-prefixes keeps its locks); nothing was done`,
   )
 }
 

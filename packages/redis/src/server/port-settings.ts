@@ -75,7 +75,7 @@ export class PortSettings {
     return this.#gate === 'closed' ? closed : null
   }
 
-  /** Returns the policy of one of the stored databases 16 to 31. */
+  /** Returns the policy of a stored database. */
   policyOf(database: number): EvictionPolicy {
     return evictionPolicyOf({ redis: this.#redis }, database)
   }

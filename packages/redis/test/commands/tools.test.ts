@@ -47,7 +47,8 @@ function contextOf(server: Partial<Context['server']> = {}): Context {
     peakOf: (bytes) => counters.peakOf(bytes),
     clients: async () => [],
     masters: [],
-    policyOf: (database: number) => (database === 17 ? 'volatile-lru' : 'noeviction'),
+    policyOf: (database: number) =>
+      database === 17 ? 'volatile-lru' : database < 16 ? 'allkeys-lru' : 'noeviction',
     ...server,
   }
   const layouts = { topology: () => layout, plainTopology: () => layout }

@@ -24,7 +24,7 @@ export const isInternalKey = (key: Uint8Array): boolean =>
 /** All keys of the plain port are pinned, and their database's policy decides (docs/internals/eviction.md). */
 export function isEvictable(entry: ScannedEntry, redis: RedisSettings): boolean {
   const { key, pinned } = entry
-  if (pinned !== true) return true
+  if (pinned !== true) return redis.cachePolicy !== 'noeviction'
   const database = pinnedDatabaseOf(key)
   const policy = database === undefined ? 'noeviction' : evictionPolicyOf({ redis }, database.number)
   const isLock = redis.lockPrefixes?.some((prefix) => startsWith(withoutDatabase(key), Buffer.from(prefix)))

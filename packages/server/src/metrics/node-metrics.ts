@@ -327,6 +327,12 @@ const shardMetrics: Record<Exclude<keyof ShardMeasures, 'group' | 'role'> | 'lag
     'Size of the entries: key, value and 64 bytes each',
     (shard) => shard.bytes,
   ),
+  fillRatio: perShard(
+    'gauge',
+    'quorate_shard_fill_ratio',
+    'Part of its size limit that the shard uses, if the cache has the policy noeviction; otherwise 0',
+    ({ fillRatio }) => fillRatio,
+  ),
   hits: perShard('counter', 'quorate_shard_hits_total', 'Cache hits on this node', ({ hits }) => hits),
   misses: perShard(
     'counter',

@@ -101,6 +101,7 @@ const measures: NodeMeasures = {
     expiries: 1,
     sessions: 4,
     queuedBytes: 5,
+    fillRatio: 0,
     snapshotsInstalled: 6,
     elections: 2,
     transfers: 1,

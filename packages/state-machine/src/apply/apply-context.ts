@@ -36,6 +36,7 @@ export interface ApplyContext {
   readonly firstVersion: number | null
   isTracked: boolean
   isWatched: boolean
+  noevictionEpoch: number
   /** A log entry causes at most one slot change, because each step of a slot move has its own log entry. */
   slotChange: SlotChange | null
   readonly slots: SlotTable

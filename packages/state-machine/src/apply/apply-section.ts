@@ -84,6 +84,9 @@ function applySection(
     case 'watched':
       context.isWatched = section.isWatched
       return [done(context)]
+    case 'noeviction':
+      context.noevictionEpoch = Math.max(context.noevictionEpoch, section.planEpoch)
+      return [done(context)]
     case 'raise':
       context.lastVersion += section.versions
       return [done(context)]

@@ -18,6 +18,7 @@ import { modelLimit } from './limit-model.ts'
 import { keyOf, nameOf, slotOfName } from './key-names.ts'
 import { plain } from './plain.ts'
 import { isMet, isSpared, type ModelEntry, onlyKept } from './model-entry.ts'
+import type { ModelSession } from './model-session.ts'
 
 /** The owner of a slot: `move` is 0 unless a move has it in its hands, `last` the newest move or founding that touched it. */
 export interface ModelOwner {
@@ -34,12 +35,6 @@ type SlotSection = Extract<Section, { kind: 'move' | 'stage' | 'purge' }>
 const movesSlots = (section: Section): section is SlotSection =>
   section.kind === 'move' || section.kind === 'stage' || section.kind === 'purge'
 
-interface ModelSession {
-  ackedUpTo: number
-  lastUse: number
-  answers: Record<number, Answer>
-}
-
 /** The sections of a payload; null for bytes that cannot be decoded. */
 export type ModelEntryInput = Pick<AppliedEntry, 'stamp'> & { readonly sections: readonly Section[] | null }
 
@@ -50,6 +45,7 @@ export class ShardModel {
   lastVersion = 0
   isTracked = false
   isWatched = false
+  noevictionEpoch = 0
   entries: Record<string, ModelEntry> = {}
   /** Entries that the newest log entry swept and evicted. */
   removals: {
@@ -154,6 +150,9 @@ export class ShardModel {
         return [this.#apply(0, { type: 'done' })]
       case 'watched':
         this.isWatched = section.isWatched
+        return [this.#apply(0, { type: 'done' })]
+      case 'noeviction':
+        this.noevictionEpoch = Math.max(this.noevictionEpoch, section.planEpoch)
         return [this.#apply(0, { type: 'done' })]
       case 'raise':
         this.lastVersion += section.versions
@@ -478,6 +477,7 @@ export class ShardModel {
       lastVersion: this.lastVersion,
       isTracked: this.isTracked,
       isWatched: this.isWatched,
+      noevictionEpoch: this.noevictionEpoch,
       entries: sorted(this.entries),
       sessions: sorted(this.sessions),
       owners: sorted(this.owners),

@@ -195,6 +195,7 @@ export class ShardScenarioRun {
     assert.equal(state.lastVersion, this.model.lastVersion)
     assert.equal(state.isTracked, this.model.isTracked)
     assert.equal(state.isWatched, this.model.isWatched)
+    assert.equal(state.noevictionEpoch, this.model.noevictionEpoch)
     assert.deepEqual(state.stats, {
       slots: Object.keys(this.model.slots).length,
       keys: this.model.entriesOf('served').length,

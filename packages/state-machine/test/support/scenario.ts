@@ -227,6 +227,7 @@ const section: fc.Arbitrary<Section> = fc.oneof(
   }),
   fc.record({ kind: fc.constant('mark' as const), group, isTracked: fc.boolean() }),
   fc.record({ kind: fc.constant('watched' as const), group, isWatched: fc.boolean() }),
+  fc.record({ kind: fc.constant('noeviction' as const), group, planEpoch: fc.integer({ min: 1, max: 9 }) }),
   {
     weight: 3,
     arbitrary: fc.record({

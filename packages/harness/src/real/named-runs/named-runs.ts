@@ -29,6 +29,7 @@ import { production } from './production/production.ts'
 import { redisAnswers } from './redis-answers.ts'
 import { bullmqSuite } from './queues/bullmq-suite.ts'
 import { confirmedJobs } from './queues/confirmed-jobs.ts'
+import { fullQueues } from './queues/full-queues.ts'
 import { redisLibraries } from './redis-libraries.ts'
 import { redisCompare } from './redis-compare.ts'
 import { redisCopy } from './redis-copy.ts'
@@ -81,6 +82,7 @@ const checks = [
   production,
   bullmqSuite,
   confirmedJobs,
+  fullQueues,
   redisFailover,
   luaAnswers,
   luaRunaways,

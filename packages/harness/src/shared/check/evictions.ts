@@ -79,7 +79,9 @@ export class Evictions {
   observe({ id, shards }: NodeStatus, node: EntryReader | null = null, slots: readonly number[] = []): void {
     const unreadable = (error: unknown): void => this.#violate(`${id} cannot be read: ${String(error)}`)
     for (const shard of shards) {
-      const { group, bytesMax, databases = [] } = shard
+      const { group, databases = [] } = shard
+      // A shard that evicts nothing stays above a limit that a slot move has lowered.
+      const bytesMax = shard.policy === 'noeviction' ? 0 : shard.bytesMax
       if (node === null) this.#checkSize(id, `group ${group}`, ownBytesOf(shard), bytesMax)
       else if (isTooLarge(ownBytesOf(shard), bytesMax))
         this.#checkShard(id, node, shard, slots).catch(unreadable)

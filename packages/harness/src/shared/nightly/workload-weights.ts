@@ -45,6 +45,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   'consumer-groups': { weight: 10, flagSets: programs },
   'evicting-database': { weight: 10, flagSets: programs },
   'field-expiry': { weight: 10, flagSets: programs },
+  'refusing-cache': { weight: 10, flagSets: programs.map((flags) => [...flags, '--plans']) },
   'kept-entries': { weight: 4, flagSets: dense.map((flags) => [...flags, '--cache']) },
   'long-strings': { weight: 4, flagSets: [...programs, ...upgrades] },
   contention: {

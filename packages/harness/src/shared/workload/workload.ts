@@ -55,6 +55,8 @@ export interface SimulatedLoad {
   readonly valueBytesMax?: number
   /** If set, a run that requests this workload has large programs, and each shard has at least this limit, whatever slots it owns. */
   readonly shardBytesForReplies?: number
+  /** If true, a run that requests this workload always has a size limit. Default false. */
+  readonly needsLimit?: boolean
   /** Raises the size limit of each shard in a run that requests this workload. Default 0. */
   readonly extraShardBytes?: number
   /** Raises the cluster's size limit, if it has one and the run uses a database from 16 to 31, which evicts nothing. Default 0. */

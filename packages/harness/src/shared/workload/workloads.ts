@@ -16,7 +16,7 @@ import { locks } from './locks.ts'
 import { longKeys } from './long-keys.ts'
 import { longStrings } from './long-strings.ts'
 import { overload } from './overload.ts'
-import { evictingDatabase } from './evicting-database.ts'
+import { evictingDatabase, refusingCache } from './evicting-database.ts'
 import { fieldExpiry } from './field-expiry.ts'
 import { queues } from './queues.ts'
 import { readers } from './readers.ts'
@@ -112,4 +112,5 @@ export const workloads: readonly Workload[] = [
   writeOrder,
   removals,
   bank,
+  refusingCache,
 ]

@@ -202,7 +202,8 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
     climate: random.chance(0.5) ? healthyProfile : degradedProfile(random),
     durationMs: DURATION_MS,
   }
-  const isBounded = (random.chance(BOUNDED_PROBABILITY) || cache) && requested.every(judgesEvictions)
+  const needsLimit = cache || requested.some(({ simulated }) => simulated?.needsLimit === true)
+  const isBounded = (random.chance(BOUNDED_PROBABILITY) || needsLimit) && requested.every(judgesEvictions)
   const shards = isBounded ? Math.min(plan.shards, BOUNDED_SHARDS_MAX) : plan.shards
   const extraBytes = requested.reduce((sum, { simulated }) => sum + (simulated?.extraShardBytes ?? 0), 0)
   const maxBytes = isBounded ? shards * Math.floor(random.between(...SHARD_BYTES) + extraBytes) : 0

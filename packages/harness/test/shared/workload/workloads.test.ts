@@ -171,6 +171,7 @@ const names = workloads
         'queues',
         'evicting-database',
         'field-expiry',
+        'refusing-cache',
         'kept-entries',
         'consumer-groups',
         'long-strings',

@@ -94,6 +94,13 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       counts: ['evictions'],
     },
     {
+      seed: 3,
+      workload: 'refusing-cache',
+      seconds: 2,
+      ...moving,
+      counts: ['slotsMoved', 'cache keys refused'],
+    },
+    {
       seed: 1,
       workload: 'kept-entries',
       seconds: 3,

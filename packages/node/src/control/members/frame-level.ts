@@ -11,7 +11,7 @@ import {
   type SlotAnswer,
   VISIBILITY_LEVEL,
 } from '@quorate/protocol'
-import { levelOfRow } from '@quorate/state-machine'
+import { levelOfMachineHeader, levelOfRow } from '@quorate/state-machine'
 
 /** The highest level that any frame needs. */
 export const FRAME_LEVEL_MAX: number = VISIBILITY_LEVEL
@@ -24,8 +24,10 @@ export function levelOfFrame(frame: PeerFrame, allowed: number): number {
   if (frame.type === 'slotAnswer') return levelOfMoved(frame.answer)
   let level = 0
   // The meta group's log must take the plan that raises the level, and every release can store any plan.
-  if (frame.type === 'snapshotChunk' && frame.group !== META_GROUP)
+  if (frame.type === 'snapshotChunk' && frame.group !== META_GROUP) {
+    level = levelOfMachineHeader(frame.snapshot.machine)
     for (const row of frame.rows) level = Math.max(level, levelOfRow(row))
+  }
   if (frame.type === 'messages')
     for (const { group, payloads } of frame.messages)
       for (const { type, payload } of payloads)

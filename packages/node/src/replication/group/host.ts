@@ -145,6 +145,8 @@ export interface ReplicaHost {
   requireLevel(level: number): Rejection | null
   /** Returns the plan's settings of the Redis port. The object is the same until the plan changes. */
   redisSettings(): RedisSettings
+  /** Returns the epoch of that plan, or 0 if this node has none that it can read. */
+  planEpoch(): number
   /** Monotonic time in ms. */
   now(): number
   /** The total time for which the event loop has been idle, in ms. */

@@ -73,6 +73,7 @@ function useOf(section: Section): SectionUse | null {
     case 'tick':
     case 'mark':
     case 'watched':
+    case 'noeviction':
     case 'raise':
       return { keys: [] }
     case 'closeSession':

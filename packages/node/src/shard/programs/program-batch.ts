@@ -77,7 +77,7 @@ export interface ProgramBatchDeps {
   /** Called for each program that stores a value. */
   readonly admit: (writes: ProgramWrites) => ProgramAdmission
   /** Returns true if the disks are not full, and the slot is within its quota after growing by this much. */
-  readonly hasRoom: (slot: number, bytes: number) => boolean
+  readonly hasRoom: (slot: number, pinnedBytes: number, bytes?: number) => boolean
   readonly sharingIn: (slot: number) => LaneSharing
 }
 
@@ -334,7 +334,8 @@ export class ProgramBatch {
     const writes = writesOf(first.slot, changes, addedBytes, outcome.removesFirst)
     const isShared = outcome.results.length > 1
     // A program that frees space may exceed a quota, but must not take the others of its lane along.
-    if (isShared && !this.#deps.hasRoom(first.slot, Math.max(0, writes.pinnedBytes))) return false
+    if (isShared && !this.#deps.hasRoom(first.slot, Math.max(0, writes.pinnedBytes), writes.bytes))
+      return false
     const admission = fits ? this.#admit(changes, writes) : null
     if (typeof admission === 'function') {
       const { events } = outcome

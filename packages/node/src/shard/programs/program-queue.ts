@@ -216,8 +216,8 @@ export class ProgramQueue {
       runner: executor.runner,
       settings: this.#deps.settings(),
       admit: this.#admit,
-      hasRoom: (slot: number, bytes: number): boolean =>
-        !this.#isDiskFull && this.#deps.admission.hasRoom(slot, bytes),
+      hasRoom: (slot: number, pinnedBytes: number, bytes?: number): boolean =>
+        !this.#isDiskFull && this.#deps.admission.hasRoom(slot, pinnedBytes, bytes),
       sharingIn: this.#sharingIn,
     }
     const batch = new ProgramBatch(deps, programs, stamp)

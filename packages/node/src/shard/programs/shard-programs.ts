@@ -7,6 +7,7 @@ import type { ProgramRequest, Requester } from '../../base/requests.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import { byteLimitOf } from '../byte-limit.ts'
+import { neverEvicts } from '../cache-policy.ts'
 import type { QuotaId } from '../database-quotas.ts'
 import type { ShardEviction } from '../shard-eviction.ts'
 import type { ReadCallbacks } from '../execute-read.ts'
@@ -60,7 +61,9 @@ export class ShardPrograms {
       random: () => host.draw(),
       pageBytes: host.settings.pageBytes,
       rowBytes: host.settings.rowBytes,
-      collectionBytesMax: byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
+      collectionBytesMax: neverEvicts(host, replica.state)
+        ? Infinity
+        : byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
       clockLeadMs: replica.clockLeadMs(),
       lacksFieldExpiry: !host.hasLevel(FIELD_EXPIRY_LEVEL),
       enabledEvents: deps.notifier.enabledEvents,

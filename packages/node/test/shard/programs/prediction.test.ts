@@ -151,6 +151,7 @@ it.each([
   { kind: 'tick' },
   { kind: 'mark', isTracked: true },
   { kind: 'watched', isWatched: true },
+  { kind: 'noeviction', planEpoch: 7 },
   { kind: 'raise', versions: 5 },
   { kind: 'openSession', notAfter: never },
   { kind: 'sweep', limit: 10 },

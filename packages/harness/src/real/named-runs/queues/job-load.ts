@@ -1,8 +1,12 @@
 // A producer and a worker of BullMQ, which record the jobs that were confirmed and the jobs that ran.
 import { createRequire } from 'node:module'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Cluster, Redis, type RedisOptions } from 'ioredis'
 
 const IN_FLIGHT = 50
+/** `fill` has few producers, which pause after a refusal, because several queues fill at once. */
+const FILLERS = 4
+const REFUSED_PAUSE_MS = 500
 
 const require = createRequire(import.meta.url)
 
@@ -12,8 +16,14 @@ interface Closable {
   close(force?: boolean): Promise<void>
 }
 
+type JobData = readonly [number: number, padding: string]
+
+interface JobWorker extends Closable {
+  run(): Promise<void>
+}
+
 interface JobQueue extends Closable {
-  add(name: string, data: number, options: object): Promise<unknown>
+  add(name: string, data: JobData, options: object): Promise<unknown>
   getJobCountByTypes(...types: string[]): Promise<number>
 }
 
@@ -21,9 +31,9 @@ interface BullMq {
   Queue: new (name: string, options: object) => JobQueue
   Worker: new (
     name: string,
-    run: (job: { readonly data: number }) => Promise<void>,
+    run: (job: { readonly data: JobData }) => Promise<void>,
     options: object,
-  ) => Closable
+  ) => JobWorker
 }
 
 /** Returns a function that opens connections as BullMQ needs them. */
@@ -37,25 +47,33 @@ export class JobLoad {
   readonly processed: Set<number> = new Set()
   /** The number of times that a job ran again after its first run. */
   repeated = 0
+  /** The number of jobs that `fill` could not add because the server was full. */
+  refused = 0
   readonly #connections: readonly (Redis | Cluster)[]
   readonly #queue: JobQueue
-  readonly #worker: Closable
+  readonly #worker: JobWorker
   #sent = 0
 
-  constructor(open: () => Redis | Cluster, name: string = 'jobs') {
+  /** `workerOptions` override those of BullMQ's worker. With `autorun: false`, it waits for `startWorker`. */
+  constructor(open: () => Redis | Cluster, name: string = 'jobs', workerOptions: object = {}) {
     // BullMQ is loaded here, so that the other commands of the harness start without it.
     const bullmq = require('bullmq') as BullMq
     const [producer, consumer] = [open(), open()]
     this.#connections = [producer, consumer]
     this.#queue = new bullmq.Queue(name, { connection: producer }).on('error', () => {})
-    const run = ({ data }: { readonly data: number }): Promise<void> => {
-      if (this.processed.has(data)) this.repeated += 1
-      this.processed.add(data)
+    const run = ({ data: [number] }: { readonly data: JobData }): Promise<void> => {
+      if (this.processed.has(number)) this.repeated += 1
+      this.processed.add(number)
       return Promise.resolve()
     }
     // A job whose delivery was lost returns when its lock ends. Short times keep that wait from dominating the run.
     const stalls = { lockDuration: 5_000, stalledInterval: 2_000, maxStalledCount: 1_000, runRetryDelay: 500 }
-    this.#worker = new bullmq.Worker(name, run, { connection: consumer, concurrency: IN_FLIGHT, ...stalls })
+    this.#worker = new bullmq.Worker(name, run, {
+      connection: consumer,
+      concurrency: IN_FLIGHT,
+      ...stalls,
+      ...workerOptions,
+    })
     this.#worker.on('error', () => {})
   }
 
@@ -66,14 +84,33 @@ export class JobLoad {
       while (left > 0) {
         left -= 1
         await before()
-        const number = (this.#sent += 1)
-        await this.#queue.add('job', number, { removeOnComplete: true }).then(
-          () => this.confirmed.add(number),
-          () => (left += 1),
-        )
+        await this.#addOne('').catch(() => (left += 1))
       }
     }
     await Promise.all(Array.from({ length: IN_FLIGHT }, produce))
+  }
+
+  /** Adds jobs of this size until `isOver` returns true, however often the server refuses them. */
+  async fill(bytes: number, isOver: () => boolean): Promise<void> {
+    const produce = async (): Promise<void> => {
+      while (!isOver())
+        await this.#addOne('x'.repeat(bytes)).catch((error: unknown) => {
+          if (String(error).includes('OOM')) this.refused += 1
+          return sleep(REFUSED_PAUSE_MS)
+        })
+    }
+    await Promise.all(Array.from({ length: FILLERS }, produce))
+  }
+
+  async #addOne(padding: string): Promise<void> {
+    const number = (this.#sent += 1)
+    await this.#queue.add('job', [number, padding], { removeOnComplete: true })
+    this.confirmed.add(number)
+  }
+
+  startWorker(): void {
+    // The promise settles when the worker is closed. A worker that fails leaves its queue undrained.
+    this.#worker.run().catch(() => {})
   }
 
   /** Resolves with false if the server still has unfinished jobs, or does not answer. */

@@ -18,6 +18,8 @@ import type { ShardEvictionDeps } from './shard-eviction.ts'
  */
 const EXCESS_HEADROOM = 1 / 16
 
+const NO_LOW_WATER = { term: 0, limit: 0, slots: 0, bytes: 0 }
+
 /** `eviction` asks the client to try again, and `cache_full` is final. */
 export type CacheRefusal = 'eviction' | 'cache_full'
 
@@ -30,15 +32,18 @@ export class CacheQuota {
   /** The part of the pending growth that is only an upper bound: a native write is charged its whole size, even for an overwrite. */
   estimatedBytes = 0
   readonly #deps: CacheQuotaDeps
-  /** The smallest size that this leader has seen while the shard had this limit and these slots. */
-  #lowWater = { term: 0, limit: 0, slots: 0, bytes: 0 }
+  /** The smallest size that this leader has seen since the shard became full with this limit and these slots. */
+  #lowWater = NO_LOW_WATER
 
   constructor(deps: CacheQuotaDeps) {
     this.#deps = deps
   }
 
   fits(growth: number): boolean {
-    return this.#bytes + this.#deps.pendingBytes() + growth <= this.#limit
+    const fits = this.#bytes + this.#deps.pendingBytes() + growth <= this.#limit
+    // The shard may now grow under another limit, and then get the earlier one back.
+    if (fits) this.#lowWater = NO_LOW_WATER
+    return fits
   }
 
   /** Returns null if the shard may grow by this much. */
@@ -84,14 +89,19 @@ export class CacheQuota {
 
 type Write = (CommandBody & { readonly key: Uint8Array }) | TransactionChange
 
-/** A full cache must not refuse a `touch`, or sessions would expire while they are in use. */
+/** A full cache must not refuse a `touch`, or sessions would expire while they are in use. A database has its own quota. */
 const mayGrowCache = (write: Write): boolean =>
   (write.op === 'set' || write.op === 'incr' || write.op === 'limit') &&
-  !(write.evict === false && isPinnedDatabaseSlot(slotOf(write.key)))
+  !(write.evict === false && isPinnedDatabaseSlot(slotOf(write.key))) &&
+  !isInvalidation(write)
 
-/** An invalidation only overwrites one small entry. A fill lease soon expires, and keeps the callers of `getOrSet` from all loading at once. */
-const hasHeadroom = (write: Write): boolean =>
+/** It writes one of two small entries of its scope. If it were refused, readers would go on getting the invalidated values. */
+const isInvalidation = (write: Write): boolean =>
   write.op === 'set' &&
-  (isTagStateKey(write.key)
-    ? write.condition.type === 'always'
-    : write.value.type === 'bytes' && isFillLease(write.value.bytes))
+  write.value.type === 'integer' &&
+  write.condition.type === 'always' &&
+  isTagStateKey(write.key)
+
+/** A fill lease soon expires, and keeps the callers of `getOrSet` from all loading at once. */
+const hasHeadroom = (write: Write): boolean =>
+  write.op === 'set' && write.value.type === 'bytes' && isFillLease(write.value.bytes)

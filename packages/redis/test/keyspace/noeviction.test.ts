@@ -187,7 +187,7 @@ it('getOrSet returns its value unstored, and a tag can be invalidated', async ()
 it.each([LIMIT, 80_500, 33_000])(
   'a full queue drains under a limit of %d bytes, but its workers cannot grow it without end',
   async (maxBytes) => {
-    const { ask, apply, fill, bytes, evicted } = await start()
+    const { ask, cache, wait, apply, fill, bytes, evicted } = await start()
     // The queue takes more than the half of a shard that an evictable collection may take.
     for (let at = 1; at <= 60; at += 1) expect(await ask(`RPUSH {q}jobs ${value(1_000)}`)).toEqual([`:${at}`])
     await ask(`RPUSH {q}small ${'job '.repeat(40).trim()}`)
@@ -202,8 +202,22 @@ it.each([LIMIT, 80_500, 33_000])(
     expect(taken).toBeGreaterThan(0)
     expect(bytes()).toBeLessThanOrEqual(1.25 * LIMIT)
     expect(evicted).toEqual([])
+    // Not even workers that have taken all the headroom keep a tag from being invalidated.
+    for (let at = 0; at < 30; at += 1) await wait(cache.invalidate('t', { tagScope: `scope${at}` }))
   },
 )
+
+it('a queue drains after the limit was raised, used, and lowered to what it was', async () => {
+  const { ask, apply, fill } = await start()
+  await ask('RPUSH {q}jobs a b')
+  const take = (job: string) => ask('MULTI', 'LPOP {q}jobs', `SET {q}${job} ${value(1_500)}`, 'EXEC')
+  await fill()
+  expect(await take('a')).toContain('a')
+  await apply({ maxBytes: 2 * LIMIT })
+  await fill()
+  await apply({ maxBytes: LIMIT })
+  expect(await take('b')).toContain('b')
+})
 
 it("a producer does not share the headroom of a worker's removal", async () => {
   const { open, ask, cache, fill, bytes } = await start()

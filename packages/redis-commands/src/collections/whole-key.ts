@@ -33,13 +33,7 @@ export function describeCollection(
   key: Buffer,
 ): { encoding: string; bytes: number } | null {
   const collection = withHost(context, (host) => Collection.at(host, key))
-  return (
-    collection && {
-      encoding:
-        encodings[collection.type][
-          collection.isHashed || collection.openedBytes > collection.headBytesMax ? 1 : 0
-        ],
-      bytes: collection.openedBytes,
-    }
-  )
+  if (collection === null) return null
+  const isLarge = collection.type === 'list' ? !collection.fitsHead(0) : collection.isHashed
+  return { encoding: encodings[collection.type][isLarge ? 1 : 0], bytes: collection.openedBytes }
 }

@@ -190,11 +190,11 @@ it.each([LIMIT, 80_500, 33_000])(
     const { ask, cache, wait, apply, fill, bytes, evicted } = await start()
     // The queue takes more than the half of a shard that an evictable collection may take.
     for (let at = 1; at <= 60; at += 1) expect(await ask(`RPUSH {q}jobs ${value(1_000)}`)).toEqual([`:${at}`])
-    await ask(`RPUSH {q}small ${'job '.repeat(40).trim()}`)
+    await ask(`RPUSH {q}small ${'job '.repeat(80).trim()}`)
     await fill()
     await apply({ maxBytes })
-    const take = async (at: number): Promise<boolean> =>
-      !(await ask('MULTI', 'LPOP {q}small', `SET {q}lock${at} ${value(1_500)}`, 'EXEC')).some((one) =>
+    const take = async (at: number, length = 1_500): Promise<boolean> =>
+      !(await ask('MULTI', 'LPOP {q}small', `SET {q}lock${at} ${value(length)}`, 'EXEC')).some((one) =>
         one.includes('OOM'),
       )
     let taken = 0
@@ -203,7 +203,8 @@ it.each([LIMIT, 80_500, 33_000])(
     expect(bytes()).toBeLessThanOrEqual(1.25 * LIMIT)
     expect(evicted).toEqual([])
     // Not even workers that have taken all the headroom keep a tag from being invalidated.
-    for (let at = 0; at < 30; at += 1) await wait(cache.invalidate('t', { tagScope: `scope${at}` }))
+    for (const length of [100, 1]) while (taken < 80 && (await take(taken, length))) taken += 1
+    await wait(cache.invalidate('t'))
   },
 )
 

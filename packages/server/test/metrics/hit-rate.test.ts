@@ -335,9 +335,9 @@ test('browsing keys and the members of a collection does not count', async () =>
   const { cluster, cache, ask, expectShown } = await start()
   await ask('SET k 1', 'HSET h f 1')
   const browse = async () => {
-    const entry = await openEntry(cache as Client & EntryClient, limited, Buffer.from('h'), '0')
+    const entry = await openEntry(cache as Client & EntryClient, limited, Buffer.from('h'), '0', {})
     expect(entry?.members?.rows).toEqual([['f', '1']])
-    await openEntry(cache as Client & EntryClient, limited, Buffer.from('k'), '0')
+    await openEntry(cache as Client & EntryClient, limited, Buffer.from('k'), '0', {})
     await listEntries(cache as Client & EntryClient, limited, {
       database: null,
       pattern: 'absent',

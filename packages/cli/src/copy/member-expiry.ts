@@ -20,10 +20,6 @@ export async function readDeadlines(
   { members }: ValuePage,
 ): Promise<(number | null)[] | null> {
   const names = members.map(([name = '']) => name)
-  const deadlinesOf = (times: string[], convert: (time: number) => number): (number | null)[] | null =>
-    times.every((time) => time === '-1')
-      ? null
-      : times.map(Number).map((time) => (time === -1 ? null : time < 0 ? GONE : convert(time)))
   if (type === 'hash' && (await hasFieldExpiry(server, key)))
     return deadlinesOf(textsOf(await server.send(['HPEXPIRETIME', key, ...fieldsArguments(names)])), Number)
   // Dragonfly has this command instead, which tells the seconds that are left.
@@ -31,6 +27,11 @@ export async function readDeadlines(
   const replies = await server.pipeline(names.map((name) => ['FIELDTTL', key, name]))
   return deadlinesOf(replies.map(textOf), (seconds) => Date.now() + 1_000 * seconds)
 }
+
+const deadlinesOf = (times: string[], convert: (time: number) => number): (number | null)[] | null =>
+  times.every((time) => time === '-1')
+    ? null
+    : times.map(Number).map((time) => (time === -1 ? null : time < 0 ? GONE : convert(time)))
 
 export async function hashPage(described: SourceKey, page: ValuePage): Promise<SourcePage> {
   const deadlines = await readDeadlines(described.source, described, page)

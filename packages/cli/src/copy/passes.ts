@@ -114,6 +114,9 @@ const IDLE_VISITOR: KeyVisitor = {
   failed: () => undefined,
 }
 
+/** A reported key is rarely equal, unless one of its fields has expired. A large key is much faster to compare than to write. */
+const isWorthComparing = (described: SourceKey): boolean => described.type === 'hash' || isLarge(described)
+
 const skippedName = (database: number, key: string): string => `${database}:${mapKeyOf(bytesOf(key))}`
 
 export class Passes {
@@ -231,9 +234,7 @@ export class Passes {
         writer.failed(key, error)
       },
     }
-    // A reported key is rarely equal, unless one of its fields has expired. A large key is much faster to compare than to write.
-    const mayBeEqual = (described: SourceKey): boolean => described.type === 'hash' || isLarge(described)
-    await this.#visit(pair, keys, this.#unlessEqual(pair, equal, both, mayBeEqual))
+    await this.#visit(pair, keys, this.#unlessEqual(pair, equal, both, isWorthComparing))
     return { types, equal }
   }
 

@@ -72,7 +72,7 @@ export async function compareSmall(values: readonly SmallValue[], target: Databa
       ],
     })),
   )
-  const checks = values.map(({ described, page }) =>
+  const checks = values.map(async ({ described, page }) =>
     described.type === 'hash' ? isPermanent(target.nodeOf(described.key), described, page) : true,
   )
   const [replies, arePermanent] = await Promise.all([reading, Promise.all(checks)])

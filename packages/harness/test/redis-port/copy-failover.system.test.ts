@@ -1,4 +1,5 @@
 // `quorate copy` while a Redis Cluster of Debian's redis-server replaces a primary.
+import assert from 'node:assert/strict'
 import { Redis } from 'ioredis'
 import { beforeEach, expect, test, vi } from 'vitest'
 import { freePort } from '../../../cli/test/support/shell.ts'
@@ -17,7 +18,7 @@ test.each(['steps down', 'dies'])('a copy gets all keys if the primary in its UR
   const flags = ['--cluster-enabled', 'yes', '--repl-diskless-sync-delay', '0', '--cluster-port']
   const primary = await startRedis(...flags, String(bus))
   const replica = await startRedis(...flags, String(await freePort()))
-  const id = String(await primary.redis.cluster('MYID'))
+  const id = await primary.redis.cluster('MYID')
   await send(primary.redis, 'CLUSTER ADDSLOTSRANGE 0 16383')
   await send(replica.redis, `CLUSTER MEET 127.0.0.1 ${primary.port} ${bus}`)
   await vi.waitFor(() => send(replica.redis, `CLUSTER REPLICATE ${id}`), WAIT)
@@ -34,11 +35,11 @@ test.each(['steps down', 'dies'])('a copy gets all keys if the primary in its UR
   if (fate === 'dies') {
     primary.redis.disconnect()
     const last = new Redis(primary.port, { retryStrategy: null })
-    await expect(last.shutdown('NOSAVE', 'NOW')).rejects.toThrow('closed')
+    await assert.rejects(last.shutdown('NOSAVE', 'NOW'), /closed/)
   }
   await send(replica.redis, 'CLUSTER FAILOVER TAKEOVER')
   if (fate !== 'dies')
-    await vi.waitFor(async () => expect(await primary.redis.role()).toContain('slave'), WAIT)
+    await vi.waitFor(async () => assert.match(await primary.redis.info(), /role:slave/), WAIT)
   await send(target.redis, 'CLIENT UNPAUSE')
   expect(await result).toMatchObject({ code: 0, copied: KEYS })
   expect(await target.redis.dbsize()).toBe(KEYS)

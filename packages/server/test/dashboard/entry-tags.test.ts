@@ -35,7 +35,7 @@ test('the key browser tells invalidated entries from valid ones, and writes no t
     'k:shop:own': 'invalidated',
     'k:foreign': 'unchecked',
   })
-  expect(await openEntry(client, call, Buffer.from('k:large'), '0')).toMatchObject({
+  expect(await openEntry(client, call, Buffer.from('k:large'), '0', {})).toMatchObject({
     tags: ['hard'],
     tagStatus: 'invalidated',
   })
@@ -46,7 +46,7 @@ test('the key browser tells invalidated entries from valid ones, and writes no t
 test('the key browser shows the time to live without the stale window, and marks an entry in that window', async () => {
   const cache = await createTestCache({ timeout: call.timeout })
   onTestFinished(() => cache.close())
-  const open = (key: string) => openEntry(cache as unknown as EntryClient, call, Buffer.from(key), '0')
+  const open = (key: string) => openEntry(cache as unknown as EntryClient, call, Buffer.from(key), '0', {})
   const options = { ttl: '1h', staleIfError: '1d' } as const
   await cache.getOrSet('plain', () => 1, options)
   await cache.getOrSet('tagged', () => 1, { ...options, tags: ['tag'] })

@@ -42,6 +42,7 @@ export async function hashPage(described: SourceKey, page: ValuePage): Promise<S
     members: fields.length,
     bytes: bytesOfPage(page),
     hasDeadlines: expiring.length > 0,
+    lastDeadline: fields.reduce((last, { deadline }) => Math.max(last, deadline ?? Infinity), GONE),
     writes: (name) => [
       ...writesOfPage(hashFormat, { ...page, members: present.map(({ words }) => words) }, name),
       ...[...Map.groupBy(expiring, ({ deadline }) => String(deadline))].map(([time, group]) => [

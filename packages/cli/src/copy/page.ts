@@ -10,6 +10,8 @@ export interface SourcePage {
   readonly bytes: number
   /** True if it has fields that expire. */
   readonly hasDeadlines?: boolean
+  /** For a hash, the time at which all fields of this page will have expired, or Infinity. */
+  readonly lastDeadline?: number
   /** Returns the commands that add this page to `key`, after all earlier pages. */
   writes(key: string, target: { readonly isBeforeRedis7: boolean }): RespCommand[]
   /** Resolves with the name of a part that differs in the target's key of the same name, or with null. */

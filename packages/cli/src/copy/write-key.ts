@@ -10,7 +10,7 @@ import { SOURCE_PAGE_BYTES } from './page.ts'
 import { differenceOf, pagesOf } from './paged-key.ts'
 import { ELEMENT_BYTES } from './reply-parser.ts'
 import { type RespCommand, KeyError, listOf, type RespReply, sizeOf } from './resp.ts'
-import type { SourceKey } from './source-key.ts'
+import { isExpiring, type SourceKey } from './source-key.ts'
 import { temporaryKeyFor } from './temporary-key.ts'
 
 /** Each transaction renews it, so only the temporary key of a copy that has died expires. */
@@ -32,19 +32,24 @@ export async function writeKey(
   replaces: boolean,
 ): Promise<number | null> {
   const temporary = new TemporaryKey(target, described)
-  let bytes = 0
+  let [bytes, lastDeadline, isRead] = [0, 0, false]
   try {
     for await (const page of pagesOf(described)) {
       await checkFieldExpiry(page, target.nodeOf(described.key), described.key)
       bytes += page.bytes
+      lastDeadline = Math.max(lastDeadline, page.lastDeadline ?? Infinity)
       await temporary.add(page.writes(PLACEHOLDER, target))
     }
+    isRead = true
     return (await temporary.rename(described.deadline, replaces)) ? bytes : null
   } catch (error) {
     if (!(error instanceof KeyError)) throw error
     await temporary.delete()
-    // The repeat of a rename that had succeeded finds no temporary key either, and a hash is gone once all its fields have expired.
     const isGone = error instanceof TemporaryKeyGone || error.isGeneric(/no such key/i)
+    // The hash has gone with its last field, and would have done so just after the rename too.
+    if (isGone && isRead && replaces && lastDeadline > 0 && isExpiring(lastDeadline))
+      await target.nodeOf(described.key).send(['DEL', described.key])
+    // The repeat of a rename that had succeeded finds no temporary key either.
     if (isGone && (await differenceOf(described, target)) === null) return bytes
     throw error
   }

@@ -258,3 +258,10 @@ test('a batch of scanned keys ends at 1 MiB of names', () => {
     batchesOf(Array.from({ length: count }, () => 'k'.repeat(length))).map((batch) => batch.length)
   expect([sizesOf(0, 1), sizesOf(1_000, 1_024), sizesOf(130, 16_384)]).toEqual([[], [1_000], [64, 64, 2]])
 })
+
+test('a large key has not rested if it was reported during a long round', () => {
+  const backlog = new KeyBacklog(0)
+  for (const key of ['busy', 'idle']) backlog.postpone(key, 0)
+  expect(backlog.takeRested(100_000, new Map([['busy', 1]]))).toEqual(['idle'])
+  expect(backlog.takeRested(Infinity)).toEqual(['busy'])
+})

@@ -72,6 +72,13 @@ test('fields that expire during the copy are no change and no difference, also i
   ])
 })
 
+test('a hash whose last field expires while it is written still replaces the old one', async () => {
+  await Promise.all([source.db(0).hset('key', 'new', 1), target.db(0).hset('key', 'old', 1)])
+  const from = await startProxy(source.port, { HPEXPIRETIME: () => ['1000'] })
+  expect(await copyFrom(from, '--replace')).toMatchObject({ code: 0, refusals: [] })
+  expect(await target.db(0).exists('key')).toBe(0)
+})
+
 test('a source that has FIELDTTL instead, as Dragonfly does, gives its fields their deadlines too', async () => {
   await source.db(0).hset('key', 'token', 1, 'name', 1)
   const overrides: Overrides = {

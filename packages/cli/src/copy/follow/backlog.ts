@@ -49,11 +49,12 @@ export class KeyBacklog {
     this.#largeKeys.getOrInsert(key, { changedAt: null, restMs: LARGE_KEY_REST_MS }).changedAt = now
   }
 
-  /** Takes the keys that have rested, or all that wait if `now` is Infinity. */
-  takeRested(now: number): string[] {
+  /** Takes the keys that have rested, or all that wait if `now` is Infinity. A round can outlast a rest, so `reported` keys stay. */
+  takeRested(now: number, reported?: ReadonlyMap<string, unknown>): string[] {
     const keys: string[] = []
     for (const [key, large] of this.#largeKeys) {
-      if (large.changedAt === null || now - large.changedAt < large.restMs) continue
+      if (large.changedAt === null || now - large.changedAt < large.restMs || reported?.has(key) === true)
+        continue
       large.changedAt = null
       large.restMs = Math.min(REST_MS_MAX, 2 * large.restMs)
       keys.push(key)

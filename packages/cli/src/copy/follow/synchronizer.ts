@@ -85,7 +85,7 @@ export class Synchronizer {
   async round(): Promise<void> {
     await this.#mirrorIfNeeded()
     const now = performance.now()
-    const rested = this.backlog.takeRested(now)
+    const rested = this.backlog.takeRested(now, this.#deps.feed.changed)
     await this.#update([...this.backlog.retries(now), ...rested], new KeySet(rested))
   }
 

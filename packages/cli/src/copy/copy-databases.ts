@@ -9,6 +9,7 @@ import type { CopyProgressStep } from './progress-line.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
 import { Sweep } from './sweep.ts'
 import {
+  checkClocks,
   evictsAnyKey,
   hasFunctions,
   hasQuota,
@@ -140,6 +141,7 @@ export class DatabaseCopy {
         `the target ${formatAddress(this.#ends.to)} refuses writes: ${target.writeRefusal.message}`,
         "make room on the server's disk, or correct the cause in its log, and run BGSAVE there",
       )
+    checkClocks(source, target)
     if (source.mayLackKeys)
       this.warnings.push(
         `the source is a replica ${source.field('master_link_status') === '' ? 'that may be ' : ''}without a link to its primary, so its keys may be old or missing`,

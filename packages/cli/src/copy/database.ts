@@ -19,7 +19,7 @@ import {
   textOf,
   textsOf,
 } from './resp.ts'
-import { type Info, parseInfo, readInfo, wasRefused } from './server-info.ts'
+import { type Info, parseInfo, readClockLead, readInfo, wasRefused } from './server-info.ts'
 import { isTemporaryKey } from './temporary-key.ts'
 import { untilConnected } from './transient-failures.ts'
 
@@ -119,6 +119,7 @@ export class Database {
       this.#primaries.shift()?.close()
       this.#infos = await Promise.all(this.#primaries.map((primary) => readInfo(primary)))
     }
+    await Promise.all(this.#primaries.map(async (one) => (one.clockLeadMs = await readClockLead(one))))
     // In another database than 0, Quorate does not say that it is a cluster.
     this.#isSharded = this.field('cluster_enabled') === '1'
     // A port of 0.12.0 would accept 16 to 31, and two numbers could then name one database, in which a mirror would delete.
@@ -142,6 +143,7 @@ export class Database {
     while (this.isQuorate && this.#bySlot.length === 0 && this.#others.length < QUORATE_CONNECTIONS) {
       const connection = await untilConnected(() => RedisConnection.open(this.#url, this.#call), this.#call)
       connection.isQuorate = true
+      connection.clockLeadMs = this.clockLeadsMs[0] ?? null
       this.#others.push(connection)
       if (this.number !== 0) await connection.select(this.number)
     }
@@ -171,6 +173,11 @@ export class Database {
     const node = await RedisConnection.open(old, this.#call, knownNodes.get(this.#url))
     const reply = await node.send(['CLUSTER', 'SLOTS']).finally(() => node.close())
     return shardsOf(reply, this.#url).find((shard) => shard.ranges.join() === ranges.join())?.nodes[0]
+  }
+
+  /** Those of the primaries that tell their time. */
+  get clockLeadsMs(): number[] {
+    return this.#primaries.flatMap(({ clockLeadMs }) => clockLeadMs ?? [])
   }
 
   get primaryUrls(): RedisUrl[] {

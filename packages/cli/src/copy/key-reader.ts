@@ -2,9 +2,11 @@
 import { Semaphore } from '@quorate/runtime'
 import type { Database } from './database.ts'
 import { gatheredBytesOf } from './large-keys.ts'
-import { KeyError, ReplyTooLarge } from './resp.ts'
+import { isChangeError } from './page.ts'
+import { KeyError, nullForKeyError, ReplyTooLarge } from './resp.ts'
 import { readSmall, seemsSmall, type SmallKey, type SmallValue } from './small-values.ts'
 import { describeKeys, isExpiring, type SourceKey } from './source-key.ts'
+import { TemporaryKeyGone } from './write-key.ts'
 
 /** What a pass does with the keys. A key that is gone gets no call, and neither does one that fails while it is about to expire. */
 export interface KeyVisitor {
@@ -12,7 +14,7 @@ export interface KeyVisitor {
   readonly found?: (described: SourceKey) => void
   /** Resolves with the keys that `paged` has to handle after all. */
   small(values: readonly SmallValue[]): Promise<readonly SourceKey[]>
-  /** May be repeated after it has thrown a `ReplyTooLarge`. */
+  /** May be repeated after it has thrown a `KeyError`. */
   readonly paged: (described: SourceKey) => Promise<void>
   failed(key: string, error: KeyError): void
 }
@@ -80,6 +82,7 @@ async function visitPaged(
   described: SourceKey,
   visitor: KeyVisitor,
   bytes: number = described.pageBytes,
+  isRepeat = false,
 ): Promise<void> {
   try {
     await budget.run(() => visitor.paged(described), bytes + PAGED_KEY_BYTES + gatheredBytesOf(described))
@@ -88,8 +91,23 @@ async function visitPaged(
     if (error instanceof ReplyTooLarge && described.replyBytesMax < PAGE_REPLY_BYTES_MAX) {
       // The estimate was too low, so the key starts over with more memory.
       const replyBytesMax = Math.min(2 * Math.max(error.bytes, described.replyBytesMax), PAGE_REPLY_BYTES_MAX)
-      return visitPaged({ ...described, replyBytesMax }, visitor, replyBytesMax / 2)
+      return visitPaged({ ...described, replyBytesMax }, visitor, replyBytesMax / 2, isRepeat)
     }
-    if (!isExpiring(described.deadline)) visitor.failed(described.key, error)
+    const length = isRepeat ? null : await lengthAfterExpiry(described, error)
+    if (length !== null) return visitPaged({ ...described, length }, visitor, bytes, true)
+    if (!isExpiring(described.deadline, described.source)) visitor.failed(described.key, error)
   }
+}
+
+/**
+ * Resolves with the new length of a hash if the expiry of fields can explain the error, and otherwise with null. Fields that expire before
+ * their page is read look like a change, and a temporary key goes if all the fields that it has so far expire.
+ */
+async function lengthAfterExpiry(
+  { source, key, type, length }: SourceKey,
+  error: KeyError,
+): Promise<number | null> {
+  if (type !== 'hash' || !(isChangeError(error) || error instanceof TemporaryKeyGone)) return null
+  const now = Number(await source.send(['HLEN', key]).catch(nullForKeyError))
+  return now > 0 && now <= length ? now : null
 }

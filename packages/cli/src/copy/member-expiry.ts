@@ -10,8 +10,8 @@ import { bytesOfPage, hashFormat, type ValuePage, writesOfPage } from './value-p
 /** The deadline of a member that has expired, or was deleted, since it was listed. */
 const GONE = 0
 
-/** For each connection, whether its server has a command. It is asked once, because many servers have neither of the two commands. */
-const knownCommands = new WeakMap<RedisConnection, Map<string | undefined, Promise<boolean>>>()
+/** For each connection, the result of `refusalOf`. It is asked once, because many servers have neither of the two commands. */
+const knownCommands = new WeakMap<RedisConnection, Map<string | undefined, Promise<KeyError | null>>>()
 
 /** Resolves with the deadline of each member in ms since 1970, or with null if no member has one. */
 export async function readDeadlines(
@@ -20,12 +20,12 @@ export async function readDeadlines(
   { members }: ValuePage,
 ): Promise<(number | null)[] | null> {
   const names = members.map(([name = '']) => name)
-  if (type === 'hash' && (await hasFieldExpiry(server, key)))
+  if (type === 'hash' && (await refusalOfFieldExpiry(server, key)) === null)
     return deadlinesOf(textsOf(await server.send(['HPEXPIRETIME', key, ...fieldsArguments(names)])), Number)
   // Dragonfly has this command instead, which tells the seconds that are left.
-  if (server.isQuorate || !(await hasCommand(server, ['FIELDTTL', key, 'field']))) return null
+  if (server.isQuorate || (await refusalOf(server, ['FIELDTTL', key, 'field'])) !== null) return null
   const replies = await server.pipeline(names.map((name) => ['FIELDTTL', key, name]))
-  return deadlinesOf(replies.map(textOf), (seconds) => Date.now() + 1_000 * seconds)
+  return deadlinesOf(replies.map(textOf), (seconds) => server.now() + 1_000 * seconds)
 }
 
 const deadlinesOf = (times: string[], convert: (time: number) => number): (number | null)[] | null =>
@@ -41,7 +41,8 @@ export async function hashPage(described: SourceKey, page: ValuePage): Promise<S
   return {
     members: fields.length,
     bytes: bytesOfPage(page),
-    hasDeadlines: expiring.length > 0,
+    hasDeadlines: deadlines !== null,
+    writesDeadlines: expiring.length > 0,
     lastDeadline: fields.reduce((last, { deadline }) => Math.max(last, deadline ?? Infinity), GONE),
     writes: (name) => [
       ...writesOfPage(hashFormat, { ...page, members: present.map(({ words }) => words) }, name),
@@ -58,7 +59,7 @@ export async function hashPage(described: SourceKey, page: ValuePage): Promise<S
         readDeadlines(target, described, page),
       ])
       for (const [at, { words, deadline }] of fields.entries()) {
-        if (isExpiring(deadline)) continue
+        if (isExpiring(deadline, described.source)) continue
         if (values[at] !== words[1]) return hashFormat.part
         if (!isSameDeadline(deadline, others?.[at] ?? null)) return 'deadlines of fields'
       }
@@ -67,14 +68,19 @@ export async function hashPage(described: SourceKey, page: ValuePage): Promise<S
   }
 }
 
-/** @throws UnsupportedKey if the target would make the fields of this page permanent. */
+/** @throws KeyError if the target would make the fields of this page permanent. */
 export async function checkFieldExpiry(
   page: SourcePage,
   target: RedisConnection,
   key: string,
 ): Promise<void> {
-  if (page.hasDeadlines === true && !(await hasFieldExpiry(target, key)))
+  const refusal = page.writesDeadlines === true ? await refusalOfFieldExpiry(target, key) : null
+  if (refusal === null) return
+  if (!refusal.isGeneric(/finalize-upgrade/))
     throw new UnsupportedKey('some of its fields expire, and the target lacks HPEXPIREAT and HPEXPIRETIME')
+  // The operator can follow this advice while the copy runs, so the next attempt asks again.
+  knownCommands.delete(target)
+  throw refusal
 }
 
 /** @throws UnsupportedKey if a member of this page of a set has a deadline. */
@@ -86,14 +92,15 @@ export async function checkMemberExpiry(described: SourceKey, page: ValuePage): 
 
 const fieldsArguments = (names: readonly string[]): string[] => ['FIELDS', String(names.length), ...names]
 
-const hasFieldExpiry = (server: RedisConnection, key: string): Promise<boolean> =>
-  hasCommand(server, ['HPEXPIRETIME', key, ...fieldsArguments(['field'])])
+const refusalOfFieldExpiry = (server: RedisConnection, key: string): Promise<KeyError | null> =>
+  refusalOf(server, ['HPEXPIRETIME', key, ...fieldsArguments(['field'])])
 
-function hasCommand(server: RedisConnection, example: RespCommand): Promise<boolean> {
+/** Resolves with the error of a server that lacks the command, or with null. */
+function refusalOf(server: RedisConnection, example: RespCommand): Promise<KeyError | null> {
   const known = knownCommands.getOrInsertComputed(server, () => new Map())
   return known.getOrInsertComputed(example[0], async () => {
     const [reply] = await server.pipeline([example])
     // Any other error comes again when the caller sends the command.
-    return !(reply instanceof KeyError && reply.isGeneric(/unknown|unsupported|not supported/i))
+    return reply instanceof KeyError && reply.isGeneric(/unknown|unsupported|not supported/i) ? reply : null
   })
 }

@@ -8,8 +8,10 @@ export interface SourcePage {
   readonly members: number
   /** The size of its data. */
   readonly bytes: number
-  /** True if it has fields that expire. */
+  /** True if it has fields that expire, or that have gone since they were listed. */
   readonly hasDeadlines?: boolean
+  /** True if `writes` needs a target whose fields can expire. */
+  readonly writesDeadlines?: boolean
   /** For a hash, the time at which all fields of this page will have expired, or Infinity. */
   readonly lastDeadline?: number
   /** Returns the commands that add this page to `key`, after all earlier pages. */

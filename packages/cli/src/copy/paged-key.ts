@@ -14,7 +14,10 @@ import {
   writesOfPage,
 } from './value-pages.ts'
 
-/** Yields all pages. Throws after the last one if the collection has grown or shrunk, because the pages may then miss members. */
+/**
+ * Yields all pages. Throws after the last one if the collection has grown or shrunk, because the pages may then miss members. A hash may
+ * change its length if it fits into one page, or if its fields expire.
+ */
 export async function* pagesOf(described: SourceKey): AsyncGenerator<SourcePage> {
   const { source, key, type, length, count, lengthCommand, format } = described
   let [pages, members, hasDeadlines] = [0, 0, false]

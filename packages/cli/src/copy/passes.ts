@@ -1,8 +1,8 @@
 // The passes of `quorate copy` over one pair of databases (docs/guide/redis-copy.md, "Moving from Redis").
 //
 // A collection is read up to 1,000 members at a time, and fewer once they turn out to be large. A reply beyond the bound on memory is
-// discarded, although the source has built it. A key is skipped if its smallest reply exceeds 64 MiB, or if its length changes while it is
-// read. The comparison allows deadlines to differ by 2 s, and the delivery times of pending entries by 10 s. Redis 6 has no place for a
+// discarded, although the source has built it. A key is skipped if its smallest reply exceeds 64 MiB, or if `pagesOf` finds that it has
+// changed. The comparison allows deadlines to differ by 2 s, and the delivery times of pending entries by 10 s. Redis 6 has no place for a
 // stream's `entries-added` and `entries-read`.
 import { KeyMap, KeySet, limits, mapKeyOf } from '@quorate/protocol'
 import { kindOfKey } from './client-lock.ts'
@@ -347,7 +347,8 @@ export class Passes {
       paged: async (described) => {
         const difference = await this.#differenceOf(pair, described)
         if (difference === null) this.counts.identical += 1
-        else if (!isExpiring(described.deadline)) this.#fail(pair, described.key, 'different', difference)
+        else if (!isExpiring(described.deadline, described.source))
+          this.#fail(pair, described.key, 'different', difference)
       },
       failed: (key, error) => this.failed(pair, key, failure, error),
     }
@@ -363,7 +364,8 @@ export class Passes {
       for (const [at, { described, bytes }] of values.entries()) {
         const result = results[at]
         if (!(result instanceof KeyError)) count(described, result === true ? bytes : null)
-        else if (!isExpiring(described.deadline)) this.failed(pair, described.key, 'skipped', result)
+        else if (!isExpiring(described.deadline, described.source))
+          this.failed(pair, described.key, 'skipped', result)
       }
     }
     return {

@@ -25,6 +25,8 @@ export class RedisConnection {
   findPrimary: (() => Promise<RedisUrl | undefined>) | null = null
   /** Set by the owner, from the reply to INFO. */
   isQuorate = false
+  /** How far the server's clock is ahead of this machine's, or null if it does not tell. */
+  clockLeadMs: number | null = null
   /** Set by the owner for a server that can lose its keys in a restart. A new socket must then reach the same process. */
   firstInfo: Info | null = null
   /** True once a socket has been replaced. */
@@ -97,6 +99,11 @@ export class RedisConnection {
       }
       if (!(await backoff.pause())) throw this.#outage(failure)
     }
+  }
+
+  /** Returns the server's time in ms since 1970. */
+  now(): number {
+    return Date.now() + (this.clockLeadMs ?? 0)
   }
 
   close(): void {

@@ -54,6 +54,18 @@ export function checkSameProcess(url: RedisUrl, before: Info, now: Info): void {
   )
 }
 
+/**
+ * Resolves with the time by which the server's clock is at least ahead of this machine's, or behind it if negative, or with null if the
+ * server refuses TIME. A slow reply therefore never looks like a wrong clock.
+ */
+export async function readClockLead(server: Pick<RedisSocket, 'send'>): Promise<number | null> {
+  const sentAt = Date.now()
+  const reply = await server.send(['TIME']).catch(nullForKeyError)
+  if (!Array.isArray(reply)) return null
+  const time = 1_000 * Number(reply[0]) + Math.floor(Number(reply[1]) / 1_000)
+  return time - Math.min(Math.max(time, sentAt), Date.now())
+}
+
 export function parseInfo(reply: RespReply): Info {
   const lines = textOf(reply).matchAll(/^([^#:\r\n]+):(.*)$/gm)
   return new Map([...lines].map(([, name = '', value = '']) => [name, value]))

@@ -2,6 +2,7 @@
 import { limits } from '@quorate/protocol'
 import type { Database } from './database.ts'
 import { SOURCE_PAGE_BYTES, type PagedKey } from './page.ts'
+import type { RedisConnection } from './redis-connection.ts'
 import { ELEMENT_BYTES } from './reply-parser.ts'
 import { type RespCommand, KeyError, orKeyError, type RespReply, textOf, UnsupportedKey } from './resp.ts'
 import {
@@ -136,18 +137,15 @@ export function headerOf(database: Database, [type, reply]: readonly RespReply[]
 }
 
 /** Returns undefined for a missing key. */
-export function deadlineOf(
-  { isBeforeRedis7 }: Database,
-  reply: RespReply | undefined,
-): number | null | undefined {
+export function deadlineOf(database: Database, reply: RespReply | undefined): number | null | undefined {
   const time = Number(textOf(reply))
   if (time < 0) return time === -1 ? null : undefined
-  return Math.min(time + (isBeforeRedis7 ? Date.now() : 0), Number.MAX_SAFE_INTEGER)
+  return Math.min(time + (database.isBeforeRedis7 ? database.nodeOf('').now() : 0), Number.MAX_SAFE_INTEGER)
 }
 
-/** Returns true if the key may have expired at either server. */
-export const isExpiring = (deadline: number | null): boolean =>
-  deadline !== null && deadline <= Date.now() + DEADLINE_TOLERANCE_MS
+/** Returns true if the key may have expired at either server. `server` may be either, because their clocks are close. */
+export const isExpiring = (deadline: number | null, server: RedisConnection): boolean =>
+  deadline !== null && deadline <= server.now() + DEADLINE_TOLERANCE_MS
 
 export function isSameDeadline(one: number | null, other: number | null): boolean {
   if (one === null || other === null) return one === other

@@ -140,7 +140,11 @@ export class Sweep {
     for (const [at, key] of absent.entries()) {
       const header = orKeyError(() => headerOf(target, headers[at] ?? []))
       // A key that has just expired at the source does not count, although the target may still have it.
-      if (!(header instanceof KeyError) && (header[0] === 'none' || isExpiring(header[1]))) continue
+      if (
+        !(header instanceof KeyError) &&
+        (header[0] === 'none' || isExpiring(header[1], target.nodeOf(key)))
+      )
+        continue
       survey.lasting += 1
       if (this.examples.length < EXAMPLES_MAX)
         this.examples.push({ database: target.number, key: shown(key) })

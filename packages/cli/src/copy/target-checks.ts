@@ -1,5 +1,6 @@
-// Finds the commands and the memory that the target lacks, and the commands that may fail there.
-import { humanBytes } from '@quorate/inspection'
+// Finds the commands and the memory that the target lacks, and the commands that may fail there. It also compares the clocks.
+import { humanBytes, humanDuration } from '@quorate/inspection'
+import { HintedError } from '../exit-code.ts'
 import type { Database } from './database.ts'
 import { listOf, nullForKeyError } from './resp.ts'
 import { numberIn } from './server-info.ts'
@@ -23,6 +24,18 @@ const MULTI_KEY = /^(?:eval|rename|b?rpoplpush|b?lmove|smove|watch|[sz](?:union|
 const PREFIX = 'cmdstat_'
 /** Quorate counts about this much for each key, besides its name and data. */
 const KEY_OVERHEAD_BYTES = 100
+const CLOCK_SKEW_MS_MAX = 3_000
+
+/** Deadlines are absolute, so a target with another time would drop keys early, or keep them too long. */
+export function checkClocks(source: Database, target: Database): void {
+  const skews = source.clockLeadsMs.flatMap((one) => target.clockLeadsMs.map((other) => other - one))
+  const skew = skews.find((ms) => Math.abs(ms) > CLOCK_SKEW_MS_MAX)
+  if (skew === undefined) return
+  throw new HintedError(
+    `the target's clock is ${humanDuration(Math.abs(skew))} ${skew > 0 ? 'ahead of' : 'behind'} the source's, so keys would expire at the wrong time`,
+    'synchronize the clocks of both servers, such as with NTP, and run the command again',
+  )
+}
 
 /**
  * Resolves with the commands of applications in the source's statistics, most used first, or with null without statistics. If the source is

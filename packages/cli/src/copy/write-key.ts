@@ -19,7 +19,7 @@ const MULTI_COMMANDS_MAX = 500
 /** Stands for the temporary key in queued commands. No word of the data equals it, because those have one byte in each character. */
 const PLACEHOLDER = '\u0100'
 
-class TemporaryKeyGone extends KeyError {
+export class TemporaryKeyGone extends KeyError {
   constructor() {
     super('the target evicted or deleted its temporary key')
   }

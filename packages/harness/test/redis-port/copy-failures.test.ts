@@ -142,3 +142,35 @@ test('the summary tells the keys that can never be copied from those that failed
     /1 skipped, and can never be copied.*\n2 skipped after a failure/,
   )
 })
+
+const clockAt = (leadMs: number): Overrides => ({
+  TIME: () => [String(Math.floor((Date.now() + leadMs) / 1_000)), '0'],
+})
+
+test.each([
+  [
+    'is an hour ahead',
+    clockAt(3_600_000),
+    { code: 1, err: expect.stringMatching(/ahead of the source's.*NTP/s) },
+  ],
+  [
+    'is an hour behind',
+    clockAt(-3_600_000),
+    { code: 1, err: expect.stringContaining("behind the source's") },
+  ],
+  ['is kept secret', { TIME: () => new KeyError('NOPERM') }, { code: 0, copied: 1 }],
+])('a copy to a target whose clock %s ends accordingly', async (_, overrides, expected) => {
+  await source.db(1).set('key', 'value')
+  expect(await runCopy(source.url, await startProxy(target.port, overrides))).toMatchObject(expected)
+})
+
+test('a failure counts although the key has expired by the clock of the machine that runs the copy', async () => {
+  await source.db(1).set('key', 'value')
+  const from = await startProxy(source.port, {
+    ...clockAt(-3_600_000),
+    PEXPIRETIME: () => String(Date.now()),
+  })
+  const to = await startProxy(target.port, clockAt(-3_600_000))
+  await target.db(1).set('key', 'other')
+  expect(await runCopy(from, to)).toMatchObject({ code: 1, different: 1 })
+})

@@ -79,11 +79,55 @@ test('a hash whose last field expires while it is written still replaces the old
   expect(await target.db(0).exists('key')).toBe(0)
 })
 
+test('a field that expires just after it was listed differs from one that stays in the target', async () => {
+  await Promise.all([source, target].map((end) => end.db(0).hset('key', 'f0', 1, 'f1', 1)))
+  const from = await startProxy(source.port, {
+    HSCAN: async (_, forward) => {
+      const page = await forward()
+      await expire(source, 'key', 'f0', 1)
+      return page
+    },
+  })
+  expect(await copyFrom(from)).toMatchObject({ code: 1, different: 1 })
+})
+
+test('a large hash is read again if its only expiring field goes before its page', async () => {
+  await source.db(0).hset('large', ...manyFields)
+  const from = await startProxy(source.port, {
+    HSCAN: async (_, forward) => (await expire(source, 'large', 'f0', 1), forward()),
+  })
+  expect(await copyFrom(from)).toMatchObject({ code: 0, copied: 1, identical: 1 })
+})
+
+test('a hash is written again if its temporary key goes with the fields that it has so far', async () => {
+  await source.db(0).hset('key', ...['a', 'b', 'c'].flatMap((field) => [field, field.repeat(200_000)]))
+  let transactions = 0
+  const to = await startProxy(target.port, {
+    EXEC: async (_, forward) => {
+      const reply = await forward()
+      if ((transactions += 1) === 1) await target.db(0).flushdb()
+      return reply
+    },
+  })
+  expect(await runCopy(`${source.url}/0`, `${to}/0`)).toMatchObject({ code: 0, copied: 1, identical: 1 })
+})
+
+test('a target whose upgrade is not finalized gives its advice, and the key can be copied later', async () => {
+  await source.db(0).hset('key', 'f', 1)
+  await expire(source, 'key', 'f')
+  const to = await startProxy(target.port, {
+    HPEXPIRETIME: () => new KeyError("ERR unknown command 'hpexpiretime': run: quorate finalize-upgrade"),
+  })
+  const refusals = [{ reason: expect.stringContaining('run: quorate finalize-upgrade') }]
+  expect(await runCopy(`${source.url}/0`, `${to}/0`)).toMatchObject({ skipped: 1, unsupported: 0, refusals })
+})
+
 test('a source that has FIELDTTL instead, as Dragonfly does, gives its fields their deadlines too', async () => {
   await source.db(0).hset('key', 'token', 1, 'name', 1)
   const overrides: Overrides = {
     INFO: () => 'redis_version:7.0.0\r\nredis_mode:standalone\r\nrole:master',
     HPEXPIRETIME: () => new KeyError('ERR unknown command'),
+    TIME: () => new KeyError('NOPERM'),
     FIELDTTL: ([, field]) => (field === 'token' ? String(Math.round((LATER - Date.now()) / 1_000)) : '-1'),
   }
   expect(await copyFrom(await startProxy(source.port, overrides))).toMatchObject({ code: 0, identical: 1 })

@@ -9,14 +9,16 @@ import { listOf } from '../../../cli/src/copy/resp.ts'
 import { describeKeys, type SourceKey } from '../../../cli/src/copy/source-key.ts'
 import { temporaryKeyFor } from '../../../cli/src/copy/temporary-key.ts'
 import { writeKey } from '../../../cli/src/copy/write-key.ts'
+import { TestTime } from '../../../testing/src/test-time.ts'
 import { startMemoryServer, type TestRedisServer } from '../support/redis-test-server.ts'
 import { type CopyResult, runCopy } from '../support/run-copy.ts'
 
+const time = new TestTime()
 let server: TestRedisServer
 let source: Redis
 let target: Redis
 beforeAll(async () => {
-  server = await startMemoryServer()
+  server = await startMemoryServer({ time })
   source = new Redis(server.port, { db: 1 })
   target = new Redis(server.port, { db: 2 })
 })
@@ -154,8 +156,7 @@ test('a key that another program writes during the copy is not overwritten', asy
 test('a key that is about to expire does not count as being only in the target', async () => {
   await source.set('j:both', 'value')
   await Promise.all([
-    // The copy compares with `Date`, and the node's clock is ahead of that by the election timeouts that its start has skipped.
-    target.set('j:expiring', 'value', 'PXAT', Date.now() + 1_900),
+    target.set('j:expiring', 'value', 'PX', 1_900),
     target.set('j:lasting', 'value', 'EX', 900),
   ])
   expect(await copy('j:')).toMatchObject({ code: 0, onlyInTarget: 1 })
@@ -186,7 +187,7 @@ test('a stream is written to Redis 6 without the counters of Redis 7, and compar
 })
 
 test('a database above 15 of Quorate is refused, with the step', async () => {
-  const other = await startMemoryServer()
+  const other = await startMemoryServer({ time })
   onTestFinished(() => other.close())
   const [from, to] = [`redis://127.0.0.1:${server.port}`, `redis://127.0.0.1:${other.port}`]
   expect(await runCopy(from, to, '--db', '1', '--db', '17')).toMatchObject({

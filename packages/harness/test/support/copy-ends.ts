@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import type { Cache } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { afterAll, beforeAll, beforeEach } from 'vitest'
+import { TestTime } from '../../../testing/src/test-time.ts'
 import { startMemoryServer } from './redis-test-server.ts'
 
 export interface CopyEnd {
@@ -17,9 +18,9 @@ export interface CopyEnd {
   close(): Promise<void>
 }
 
-async function startEnd(): Promise<CopyEnd> {
+async function startEnd(time: TestTime): Promise<CopyEnd> {
   let cache: Cache | undefined
-  const server = await startMemoryServer({ withSnapshot: (opened) => (cache = opened) })
+  const server = await startMemoryServer({ time, withSnapshot: (opened) => (cache = opened) })
   const clients = new Map<string, Redis>()
   const db = (number: number, port = server.port): Redis => {
     const name = `${port}/${number}`
@@ -44,7 +45,8 @@ async function startEnd(): Promise<CopyEnd> {
 export function useCopyEnds(onStart: (source: CopyEnd, target: CopyEnd) => void): void {
   const ends: CopyEnd[] = []
   beforeAll(async () => {
-    const [source, target] = [await startEnd(), await startEnd()]
+    const time = new TestTime()
+    const [source, target] = [await startEnd(time), await startEnd(time)]
     ends.push(source, target)
     onStart(source, target)
   })

@@ -56,7 +56,11 @@ export async function startProxy(port: number, overrides: Overrides): Promise<st
       last.catch(() => client.destroy())
     })
     upstream.on('data', (chunk: Buffer) => {
-      for (const reply of replies.push(chunk)) waiting.shift()?.(reply)
+      for (const reply of replies.push(chunk)) {
+        // A subscriber's messages answer no command.
+        if (Array.isArray(reply) && reply[0] === 'message') client.write(encodeReply(reply), 'latin1')
+        else waiting.shift()?.(reply)
+      }
     })
     client.on('error', () => null).on('close', () => upstream.destroy())
     upstream.on('error', () => null).on('close', () => client.destroy())

@@ -55,11 +55,15 @@ export async function startTestServer({
   }
 }
 
-/** The node has its disk and network in memory, and skips its election timeouts. Only the Redis ports are real sockets. */
+/**
+ * The node has its disk and network in memory, and skips its election timeouts. Only the Redis ports are real sockets. The clocks of two
+ * such nodes agree only if they share their `time`.
+ */
 export async function startMemoryServer({
   withSnapshot,
-}: Pick<TestServerOptions, 'withSnapshot'> = {}): Promise<TestRedisServer> {
-  const { node, clientRuntime } = await startMemoryNode(new TestTime())
+  time = new TestTime(),
+}: Pick<TestServerOptions, 'withSnapshot'> & { readonly time?: TestTime } = {}): Promise<TestRedisServer> {
+  const { node, clientRuntime } = await startMemoryNode(time)
   return serve(node, { codec: redisCodec, runtime: clientRuntime }, withSnapshot)
 }
 

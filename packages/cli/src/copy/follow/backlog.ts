@@ -68,7 +68,10 @@ export class KeyBacklog {
     this.streams.delete(key)
   }
 
-  /** Returns the keys whose failures may have passed, if they are due. If `now` is Infinity, it returns all that failed. */
+  /**
+   * Returns the keys whose failures may have passed, if they are due. If `now` is Infinity, it returns all that failed. A large key that
+   * waits is left to `takeRested`, because each retry would begin its rest anew.
+   */
   retries(now: number): string[] {
     if (now - this.#retriedAt < RETRY_MS) return []
     if (now < Infinity) this.#retriedAt = now
@@ -76,6 +79,7 @@ export class KeyBacklog {
     return failures
       .filter(({ kind }) => now === Infinity || kind !== 'unsupported')
       .map(({ key }) => key)
+      .filter((key) => (this.#largeKeys.get(key)?.changedAt ?? null) === null)
       .toArray()
   }
 }

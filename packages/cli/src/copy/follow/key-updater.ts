@@ -29,14 +29,17 @@ export class KeyUpdater {
   mayDelete = false
   readonly #ends: Ends
   readonly #passes: Passes
+  /** Resolves with false if the source may have lost its keys all at once. */
+  readonly #isSourceIntact: () => Promise<boolean>
   /** By the number in the source. */
   readonly #sources = new Map<number, Database>()
   /** By the number in the source. Only the followed databases have one. */
   readonly #pairs = new Map<number, DatabasePair>()
 
-  constructor(ends: Ends, passes: Passes) {
+  constructor(ends: Ends, passes: Passes, isSourceIntact: () => Promise<boolean>) {
     this.#ends = ends
     this.#passes = passes
+    this.#isSourceIntact = isSourceIntact
   }
 
   get mappings(): Mapping[] {
@@ -117,12 +120,14 @@ export class KeyUpdater {
   async #delete(pair: DatabasePair, keys: readonly string[], update: KeyUpdate): Promise<void> {
     const { target } = pair
     const headers = await target.pipeline(keys.map((key) => ({ key, commands: headerCommands(target, key) })))
+    let isSourceIntact: Promise<boolean> | undefined
     const deleteOne = async (key: string, at: number): Promise<void> => {
       try {
         const [type, deadline] = headerOf(target, headers[at] ?? [])
         if (type === 'none' || !this.mayDelete) return
+        if (!(await (isSourceIntact ??= this.#isSourceIntact()))) return
         if (target.isQuorate && (await kindOfKey(target, key)) !== 'data') return
-        if (!isExpiring(deadline)) noteChange(update, key, type, false)
+        if (!isExpiring(deadline, target.nodeOf(key))) noteChange(update, key, type, false)
         const deleted = Number(await target.nodeOf(key).send(['DEL', key]))
         this.#passes.counts.deleted += deleted
       } catch (error) {

@@ -3,17 +3,18 @@
 // Invariant: between rounds, a selected key differs in the target only if the feed names it or is incomplete, the backlog has it, the
 // source's statistics show a change that is not reported, or `endsWithMirror` gives a reason.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { KeySet } from '@quorate/protocol'
+import { KeyMap, KeySet } from '@quorate/protocol'
 import { DatabaseCopy, type Ends, type Mapping } from '../copy-databases.ts'
 import type { Database } from '../database.ts'
 import { isLarge } from '../large-keys.ts'
-import { type CopyOptions, type PassObserver, Passes } from '../passes.ts'
+import { type CopyOptions, type KeyFailure, type PassObserver, Passes } from '../passes.ts'
+import type { SourceKey } from '../source-key.ts'
 import { mayEvict } from '../target-checks.ts'
 import { KeyBacklog } from './backlog.ts'
 import type { TrackingFeed } from './change-feed.ts'
 import { KeyUpdater, type KeyUpdate } from './key-updater.ts'
 import { readActivity, type SourceActivity } from './source-activity.ts'
-import { writerIn } from './writers.ts'
+import { mustCompareHashes, writerIn } from './writers.ts'
 
 export interface SynchronizerDeps {
   /** Its signal must be aborted with that of the feed. */
@@ -31,6 +32,12 @@ export interface SynchronizerDeps {
 /** The writers count as stopped once the source has not changed for this long. */
 const QUIET_MS = 1_000
 
+/** Chooses the large keys that a pass handles. The others wait. */
+type LargeKeyChoice = (described: SourceKey) => boolean
+
+const all: LargeKeyChoice = () => true
+const none: LargeKeyChoice = () => false
+
 export class Synchronizer {
   backlog: KeyBacklog = new KeyBacklog(performance.now())
   /** The passes over single keys. */
@@ -45,16 +52,20 @@ export class Synchronizer {
   #latest: SourceActivity | null = null
   /** True if the latest mirror has left keys in the target, and some keys had failed. */
   #waitsForFailures = false
-  /** The large keys that the current update may copy. */
-  #rested: ReadonlySet<string> | 'all' = 'all'
+  /** True if the target had an eviction policy since the latest mirror began, which its INFO may no longer show. */
+  #mayHaveEvicted = false
+  /** That of the current update. */
+  #choice = all
+  /** The failures that the current update has taken from the backlog. A key that has to wait gets its failure back. */
+  readonly #takenFailures = new KeyMap<string, KeyFailure>()
 
   constructor(deps: SynchronizerDeps) {
     this.#deps = deps
     this.passes = new Passes(
       deps.options,
-      this.#observerWith((key) => this.#rested !== 'all' && !this.#rested.has(key)),
+      this.#observerWith((described) => this.#choice(described)),
     )
-    this.#updater = new KeyUpdater(deps.ends, this.passes)
+    this.#updater = new KeyUpdater(deps.ends, this.passes, () => this.#isSourceIntact())
   }
 
   get mappings(): Mapping[] {
@@ -72,7 +83,7 @@ export class Synchronizer {
     const { mayDelete, targets } = this.#updater
     if (source.isQuorate || source.isReplica) return 'the reports of this source can trail its writes'
     if (this.#atMirror?.hasStatistics === false) return 'the source refuses INFO commandstats'
-    if (targets.some((target) => !target.isQuorate || mayEvict(target)))
+    if (this.#mayHaveEvicted || targets.some((target) => !target.isQuorate || mayEvict(target)))
       return 'the target may evict or lose keys'
     if (!mayDelete) return 'the mirror has left keys in the target'
     const { failures, streams } = this.backlog
@@ -85,8 +96,9 @@ export class Synchronizer {
   async round(): Promise<void> {
     await this.#mirrorIfNeeded()
     const now = performance.now()
-    const rested = this.backlog.takeRested(now, this.#deps.feed.changed)
-    await this.#update([...this.backlog.retries(now), ...rested], new KeySet(rested))
+    const retries = this.backlog.retries(now)
+    const rested = new KeySet(this.backlog.takeRested(now, this.#deps.feed.changed))
+    await this.#update([...retries, ...rested], ({ key }) => rested.has(key))
   }
 
   /**
@@ -103,14 +115,18 @@ export class Synchronizer {
     const quietUntil = performance.now() + QUIET_MS
     if (mirrors) await this.#mirror(before, true)
     else if (isThorough) await this.#updateAll(before)
-    else await this.#update([], new Set())
+    else await this.#update([], none)
     await sleep(Math.max(0, quietUntil - performance.now()), null, this.#deps.ends.call)
     await feed.catchUp()
     const { repeated } = feed
-    const { activity: after, ...update } = await this.#update([], new Set())
-    // An operator may have set an eviction policy meanwhile.
+    const { activity: after, ...update } = await this.#update(
+      [],
+      ({ type }) => type === 'hash' && mustCompareHashes(before, this.#latest ?? before),
+    )
+    // An operator may have changed the eviction policy meanwhile.
+    this.#mayHaveEvicted ||= this.#updater.targets.some(mayEvict)
     await Promise.all(this.#updater.targets.map((target) => target.refreshInfos()))
-    if (feed.isIncomplete || after.swaps !== this.#atMirror?.swaps) return 'a database was flushed or swapped'
+    if (this.#isOutdated) return 'a database was flushed or swapped'
     const { prefixes, excepted } = options.selection
     const hasOtherDatabases = after.databases.some(
       (number) => named?.some(({ from }) => from === number) === false,
@@ -141,11 +157,22 @@ export class Synchronizer {
     return (this.#latest = activity)
   }
 
-  async #mirrorIfNeeded(): Promise<void> {
-    const isOutdated =
+  /** True if only a mirror can find all changes. */
+  get #isOutdated(): boolean {
+    return (
       this.#atMirror === null || this.#deps.feed.isIncomplete || this.#latest?.swaps !== this.#atMirror.swaps
+    )
+  }
+
+  /** Resolves with false after a flush or a swap, whose deletions are left to a mirror with its guards. */
+  async #isSourceIntact(): Promise<boolean> {
+    await Promise.all([this.#readActivity(), this.#deps.feed.catchUp()])
+    return !this.#isOutdated
+  }
+
+  async #mirrorIfNeeded(): Promise<void> {
     const mayDeleteNow = this.#waitsForFailures && this.backlog.lastingFailures().length === 0
-    if (isOutdated || mayDeleteNow) await this.#mirror(await this.#readActivity(), false)
+    if (this.#isOutdated || mayDeleteNow) await this.#mirror(await this.#readActivity(), false)
   }
 
   /**
@@ -160,27 +187,31 @@ export class Synchronizer {
     feed.clear()
     const passes = new Passes(
       options,
-      this.#observerWith((key) => !isLast && feed.changed.has(key)),
+      this.#observerWith(({ key }) => isLast || !feed.changed.has(key)),
     )
     const mirror = new DatabaseCopy(ends, options, passes)
     onMirror(mirror, passes)
     await mirror.prepare(named)
-    await mirror.copy()
+    // The targets are opened first, so that their INFO shows the eviction policy under which the mirror begins.
     for (const mapping of mirror.mappings) await this.#updater.follow(mapping)
+    this.#mayHaveEvicted = false
+    await mirror.copy()
     this.#updater.mayDelete = mirror.sweep.failures.length === 0
     this.#waitsForFailures = !this.#updater.mayDelete && passes.counts.skipped > 0
     this.isMirroring = false
   }
 
-  #observerWith(mustWait: (key: string) => boolean): PassObserver {
+  #observerWith(choice: LargeKeyChoice): PassObserver {
     return {
       failed: (failure) => this.backlog.failures.add(failure.key, failure),
       follower: {
         hasChanged: (key) => this.#deps.feed.changed.has(key),
         sawStream: (key) => this.backlog.streams.add(key, null),
         postpones: (described) => {
-          if (!isLarge(described) || !mustWait(described.key)) return false
+          if (!isLarge(described) || choice(described)) return false
           this.backlog.postpone(described.key, performance.now())
+          const failure = this.#takenFailures.get(described.key)
+          if (failure !== undefined) this.backlog.failures.add(failure.key, failure)
           return true
         },
       },
@@ -191,18 +222,18 @@ export class Synchronizer {
   async #updateAll({ streamCalls, groupCreations, databases }: SourceActivity): Promise<void> {
     const { named, options } = this.#deps
     const { streams } = this.backlog
-    await this.#update([...this.backlog.retries(Infinity), ...this.backlog.takeRested(Infinity)], 'all')
+    await this.#update([...this.backlog.retries(Infinity), ...this.backlog.takeRested(Infinity)], all)
     if (streamCalls === this.#atMirror?.streamCalls) return
     if (groupCreations !== this.#atMirror?.groupCreations)
       for await (const key of this.#updater.listStreams(options.selection, named === null ? databases : []))
         streams.add(key, null)
-    await this.#updateKeys(await this.#updater.withOtherGroups([...streams.entries.keys()]), 'all')
+    await this.#updateKeys(await this.#updater.withOtherGroups([...streams.entries.keys()]), all)
   }
 
   /** Updates the keys of the feed, and `more`. */
   async #update(
     more: readonly string[],
-    rested: ReadonlySet<string> | 'all',
+    choice: LargeKeyChoice,
   ): Promise<KeyUpdate & { readonly activity: SourceActivity }> {
     const { feed, named } = this.#deps
     const since = feed.changed.values().next().value ?? performance.now()
@@ -211,15 +242,20 @@ export class Synchronizer {
     // This follows the reports, so it lists the database of each of their keys.
     const activity = await this.#readActivity()
     if (named === null) await this.#updater.followIfUsed(activity.databases, keys)
-    const update = await this.#updateKeys(keys, rested)
+    const update = await this.#updateKeys(keys, choice)
     this.inProgress = null
     return { ...update, activity }
   }
 
-  async #updateKeys(keys: readonly string[], rested: ReadonlySet<string> | 'all'): Promise<KeyUpdate> {
-    for (const key of keys) this.backlog.failures.delete(key)
-    this.#rested = rested
+  async #updateKeys(keys: readonly string[], choice: LargeKeyChoice): Promise<KeyUpdate> {
+    for (const key of keys) {
+      const failure = this.backlog.failures.entries.get(key)
+      if (failure !== undefined) this.#takenFailures.set(key, failure)
+      this.backlog.failures.delete(key)
+    }
+    this.#choice = choice
     const update = await this.#updater.update(keys)
+    this.#takenFailures.clear()
     for (const key of update.absent) this.backlog.forget(key)
     return update
   }

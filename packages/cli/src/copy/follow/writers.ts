@@ -21,13 +21,25 @@ export interface WatchedPeriod {
   readonly isWhole: boolean
 }
 
+/** This and `isStill` are false for a source that cannot tell, whose figures are NaN. */
+const hasNoFieldExpired = (before: SourceActivity, after: SourceActivity): boolean =>
+  after.fieldExpiries === before.fieldExpiries
+const isStill = (before: SourceActivity, after: SourceActivity): boolean =>
+  after.writes === before.writes && after.savedAt === before.savedAt
+
+/** Returns true if only a comparison can tell whether a reported hash was written, or one of its fields has expired. */
+export const mustCompareHashes = (before: SourceActivity, after: SourceActivity): boolean =>
+  !hasNoFieldExpired(before, after) && !isStill(before, after)
+
+function writtenHash({ before, after, update }: WatchedPeriod): string | null {
+  if (hasNoFieldExpired(before, after)) return update.hash
+  return isStill(before, after) ? null : update.unequalHash
+}
+
 /** Returns a description of a write, or null. */
 export function writerIn(period: WatchedPeriod): string | null {
   const { before, after, update, repeated, hasStreams, hasOtherDatabases, isWhole } = period
-  const isStill = after.writes === before.writes && after.savedAt === before.savedAt
-  const hash =
-    after.fieldExpiries === before.fieldExpiries ? update.hash : isStill ? null : update.unequalHash
-  const changed = update.written ?? hash
+  const changed = update.written ?? writtenHash(period)
   if (changed !== null) return `the key ${shown(changed)} has changed`
   if (
     after.groupCreations !== before.groupCreations ||

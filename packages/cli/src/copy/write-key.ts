@@ -47,7 +47,7 @@ export async function writeKey(
     await temporary.delete()
     const isGone = error instanceof TemporaryKeyGone || error.isGeneric(/no such key/i)
     // The hash has gone with its last field, and would have done so just after the rename too.
-    if (isGone && isRead && replaces && lastDeadline > 0 && isExpiring(lastDeadline))
+    if (isGone && isRead && replaces && lastDeadline > 0 && isExpiring(lastDeadline, described.source))
       await target.nodeOf(described.key).send(['DEL', described.key])
     // The repeat of a rename that had succeeded finds no temporary key either.
     if (isGone && (await differenceOf(described, target)) === null) return bytes

@@ -39,7 +39,9 @@ function directoryBeside(count: number, visit: () => void = () => undefined): Cl
 it('CLIENT LIST shows all 10,000 clients of a peer, although their names have 64 bytes', async () => {
   const lines = await directoryBeside(10_000).queryCluster({ action: 'list' }, null)
   expect(lines.length).toBe(10_000)
-  expect(lines.at(-1)).toMatch(/^id=655350000000001 .* multi=-1 watch=0 qbuf=0 .* events=r cmd=bzpopmin .*\n$/)
+  expect(lines.at(-1)).toMatch(
+    /^id=655350000000001 .* multi=-1 watch=0 qbuf=0 .* events=r cmd=bzpopmin .*\n$/,
+  )
 })
 
 it('a node lets the event loop turn while it describes its clients', async () => {

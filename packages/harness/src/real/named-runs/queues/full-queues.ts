@@ -1,5 +1,5 @@
 // BullMQ queues at the cluster port fill a cache with the policy `noeviction`, while a shard is added and a node is drained.
-import { humanBytes, humanDuration } from '@quorate/inspection'
+import { formatDuration } from '../../../shared/report/numbers.ts'
 import { Cluster } from 'ioredis'
 import { checkRun } from '../../command-line/check-run.ts'
 import { count } from '../../../shared/command-line/flags.ts'
@@ -75,10 +75,10 @@ async function fillAndDrain(
     const sizes = replicas
       .filter(({ servesReads, slots }) => servesReads && slots > 0)
       .toSorted((one, other) => one.group - other.group)
-      .map((leader) => `${humanBytes(leader.bytes)} of ${humanBytes(leader.bytesMax)}`)
+      .map((leader) => `${Math.round(leader.bytes / 1_024)} of ${Math.round(leader.bytesMax / 1_024)} KiB`)
     const jobs = `${total(({ confirmed }) => confirmed.size)} jobs confirmed, ${total(({ refused }) => refused)} refused`
     printLine(
-      `${name}: ${humanDuration(performance.now() - startedAt)}; ${jobs}; shards: ${sizes.join(', ')}`,
+      `${name}: ${formatDuration(performance.now() - startedAt)}; ${jobs}; shards: ${sizes.join(', ')}`,
     )
   }
   const change = (...words: string[]): Promise<unknown> =>

@@ -71,6 +71,16 @@ export class KeyMap<Key, Value> extends Map<Key, Value> {
     return super.set((this.#long ??= new LongKeys()).add(key) as Key, value)
   }
 
+  override getOrInsert(key: Key, value: Value): Value {
+    return this.getOrInsertComputed(key, () => value)
+  }
+
+  override getOrInsertComputed(key: Key, compute: (key: Key) => Value): Value {
+    if (!isLong(key)) return super.getOrInsertComputed(key, compute)
+    if (!this.has(key)) this.set(key, compute(key))
+    return this.get(key) as Value
+  }
+
   override delete(key: Key): boolean {
     return super.delete(this.#long !== null && isLong(key) ? (this.#long.remove(key) as Key) : key)
   }

@@ -45,3 +45,10 @@ test('V8 gets no key that it would hash only by its length', () => {
   expect(stored).toHaveLength(2 * keys.length)
   expect(stored.filter((key) => typeof key === 'string' && key.length >= 16_384)).toHaveLength(0)
 })
+
+test('getOrInsert and set find the same entry of a long key', () => {
+  const [key, map] = ['k'.repeat(20_000), new KeyMap()]
+  expect(map.getOrInsert(key, 1)).toBe(1)
+  map.set(key, 2)
+  expect([map.getOrInsertComputed(key, () => 3), map.size]).toEqual([2, 1])
+})

@@ -59,6 +59,25 @@ test('the last step restores an evicted key, although the target no longer evict
   expect(await target.redis.get('a')).toBe('1')
 })
 
+test('the last step restores a key that was evicted under a policy which began and ended during the copy', async () => {
+  const [source, target] = [await startRedis(), await startQuorate()]
+  await source.redis.mset('a', 1, 'b', 2)
+  let evictsOnce = false
+  const to = await startProxy(target.port, {
+    INFO: async (_, forward) => {
+      const policy = evictsOnce ? 'allkeys-lru' : 'noeviction'
+      evictsOnce = false
+      return `${textOf(await forward())}\r\nmaxmemory:1000000\r\nmaxmemory_policy:${policy}`
+    },
+  })
+  const copy = await startFollowing(source.url, to)
+  await target.redis.del('a')
+  evictsOnce = true
+  await expect.poll(() => evictsOnce, { timeout: 20_000 }).toBe(false)
+  expect(await copy.end()).toMatchObject({ code: 0 })
+  expect(await target.redis.get('a')).toBe('1')
+})
+
 test.each([['FLUSHDB'], ['SWAPDB', '0', '1']])(
   'a %s just before a reported key is read does not delete it in the target',
   async (name, ...args) => {

@@ -31,6 +31,7 @@ export interface SynchronizerDeps {
 
 /** The writers count as stopped once the source has not changed for this long. */
 const QUIET_MS = 1_000
+const POLICY_INTERVAL_MS = 1_000
 
 /** Chooses the large keys that a pass handles. The others wait. */
 type LargeKeyChoice = (described: SourceKey) => boolean
@@ -54,6 +55,7 @@ export class Synchronizer {
   #waitsForFailures = false
   /** True if the target had an eviction policy since the latest mirror began, which its INFO may no longer show. */
   #mayHaveEvicted = false
+  #policiesReadAt = 0
   /** That of the current update. */
   #choice = all
   /** The failures that the current update has taken from the backlog. A key that has to wait gets its failure back. */
@@ -95,6 +97,7 @@ export class Synchronizer {
   /** Copies the keys that have changed, except the large ones that still do. */
   async round(): Promise<void> {
     await this.#mirrorIfNeeded()
+    if (performance.now() >= this.#policiesReadAt + POLICY_INTERVAL_MS) await this.#refreshPolicies()
     const now = performance.now()
     const retries = this.backlog.retries(now)
     const rested = new KeySet(this.backlog.takeRested(now, this.#deps.feed.changed))
@@ -123,9 +126,7 @@ export class Synchronizer {
       [],
       ({ type }) => type === 'hash' && mustCompareHashes(before, this.#latest ?? before),
     )
-    // An operator may have changed the eviction policy meanwhile.
-    this.#mayHaveEvicted ||= this.#updater.targets.some(mayEvict)
-    await Promise.all(this.#updater.targets.map((target) => target.refreshInfos()))
+    await this.#refreshPolicies()
     if (this.#isOutdated) return 'a database was flushed or swapped'
     const { prefixes, excepted } = options.selection
     const hasOtherDatabases = after.databases.some(
@@ -146,6 +147,14 @@ export class Synchronizer {
 
   close(): void {
     this.#updater.close()
+  }
+
+  /** An operator may change the target's eviction policy at any time, and change it back. */
+  async #refreshPolicies(): Promise<void> {
+    const { targets } = this.#updater
+    this.#mayHaveEvicted ||= targets.some(mayEvict)
+    await Promise.all(targets.map((target) => target.refreshInfos()))
+    this.#policiesReadAt = performance.now()
   }
 
   /** A new primary reports nothing to the feed, so a change of a Redis Cluster's slot map ends the feed. */

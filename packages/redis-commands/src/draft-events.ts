@@ -11,7 +11,7 @@ import { visible } from './visible-entry.ts'
 /** 2 MiB, which holds about 25,000 events of short keys. */
 const BYTES_MAX = 2_097_152
 /** The memory that an event takes beside its key. */
-export const EVENT_BYTES = 64
+const EVENT_BYTES = 64
 
 export class DraftEvents {
   readonly #host: ProgramHost

@@ -5,6 +5,6 @@ export interface Notifications {
   /** A script can cause tens of thousands, so each is built only when the broker takes it. */
   readonly messages: Iterable<ChannelMessage>
   readonly count: number
-  /** The memory that they take until then. */
+  /** The memory that they take once they are built. */
   readonly bytes: number
 }

@@ -11,9 +11,12 @@ import {
   splitKey,
   TOPIC_BYTES_MAX,
 } from '@quorate/protocol'
-import { EVENT_BYTES, type EventName, type KeyEvent } from '@quorate/redis-commands'
+import { type EventName, type KeyEvent } from '@quorate/redis-commands'
 import type { EntryChange } from '@quorate/state-machine'
 import type { Notifications } from '../base/notifications.ts'
+
+/** What a message takes while it waits for a peer, beside two copies of its key. */
+const MESSAGE_BYTES = 160
 
 /** A write may replace an expired entry before a sweep has removed it. `clock` is the log time of the change. */
 export const hadExpired = ({ before, deadlineBefore }: EntryChange, clock: number): boolean =>
@@ -46,7 +49,7 @@ export function notificationsOf(events: readonly KeyEvent[], wanted: number): No
   return {
     messages: events.values().flatMap((event) => messagesOf(event, wanted)),
     count: events.length * channels.length,
-    bytes: events.reduce((sum, { name }) => sum + name.length + EVENT_BYTES, 0),
+    bytes: events.reduce((sum, { name }) => sum + channels.length * (MESSAGE_BYTES + 2 * name.length), 0),
   }
 }
 

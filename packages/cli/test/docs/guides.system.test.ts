@@ -169,7 +169,8 @@ test(`the commands of ${GROWTH_PAGE} grow a full cache, and shrink it again`, as
   for (const { name, language, text } of docBlocks('sh', 'console')) {
     if (!name.startsWith(GROWTH_PAGE)) continue
     if (language === 'sh') {
-      await joinNode(text, operated)
+      // The steps that move a database have their own test.
+      if (text.includes('quorate serve')) await joinNode(text, operated)
       continue
     }
     await checkConsole(text, operated)

@@ -101,6 +101,9 @@ function hideLevelInHellos(): void {
   onTestFinished(() => spy.mockRestore())
 }
 
+/** Its head needs no level. */
+const snapshot = { machine: new Uint8Array(69) }
+
 describe("a node that the meta group's leader cannot reach", () => {
   async function cutOff(): Promise<{ world: World; n3: Machine }> {
     hideLevelInHellos()
@@ -248,7 +251,7 @@ describe('the level that a node knows', () => {
     ['the deadline of a short key', 5, 8 + 1_024, true],
   ])("is that of a snapshot's row for %s", (_, kind, length, isAdmitted) => {
     const rows = [{ kind, key: new Uint8Array(length), value: Uint8Array.of(1) }]
-    expect(levelOf().level.admits({ type: 'snapshotChunk', group: 1, rows })).toBe(isAdmitted)
+    expect(levelOf().level.admits({ type: 'snapshotChunk', group: 1, snapshot, rows })).toBe(isAdmitted)
   })
 
   const entry = {
@@ -269,7 +272,7 @@ describe('the level that a node knows', () => {
     },
     'a snapshot': (entryClass) => {
       const rows = [{ kind: 4, key: entry.key, value: Uint8Array.of(entryClass === undefined ? 2 : 3) }]
-      return { type: 'snapshotChunk', group: 1, rows }
+      return { type: 'snapshotChunk', group: 1, snapshot, rows }
     },
     'a slot move': (entryClass) => ({
       type: 'slotAnswer',

@@ -11,7 +11,7 @@ import {
   splitKey,
   TOPIC_BYTES_MAX,
 } from '@quorate/protocol'
-import { type EventName, type KeyEvent } from '@quorate/redis-commands'
+import type { EventName, KeyEvent } from '@quorate/redis-commands'
 import type { EntryChange } from '@quorate/state-machine'
 import type { Notifications } from '../base/notifications.ts'
 

@@ -396,6 +396,20 @@ export {
   encodeBundle,
   encodeBundleReply,
 } from './program-bodies/bundle.ts'
+export * from './program-bodies/body.ts'
+export * from './program-bodies/command-settings.ts'
+export * from './program-bodies/reply.ts'
+export * from './program-bodies/reply-cursor.ts'
+export * from './program-bodies/reply-tags.ts'
+export {
+  decodeLimitError,
+  decodeProgramReply,
+  encodeLimitError,
+  encodeProgramReply,
+  type ProgramReply,
+  type PublishedMessage,
+} from './program-bodies/program-reply.ts'
+export { bufferOf, bufferView } from './bytes/buffer-view.ts'
 export { FIRST_PART_AT, isWellFramed, joinParts, partAt, PARTS_MARK } from './section/entry-parts.ts'
 export {
   decodeStoredReplyRequest,
@@ -409,6 +423,8 @@ export {
   encodeLargeWrite,
   type LargeValueReply,
   largeWriteOutcomes,
+  type ValueReply,
+  valueReplyOf,
 } from './program-bodies/large-value-program.ts'
 export { EFFECTS_HEADER_BYTES, loggedProgramBytes } from './section/effects-section.ts'
 export { markBuffers, wrappedBinaryOf } from './bytes/msgpack-buffers.ts'

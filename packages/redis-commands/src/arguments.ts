@@ -1,6 +1,6 @@
 // Parses command arguments as Redis does, with the same error messages.
+import { UnsupportedReply } from '@quorate/protocol'
 import { CommandError } from './errors.ts'
-import { UnsupportedReply } from './reply.ts'
 import { parseInteger } from './values.ts'
 import { upperCaseOf } from './words.ts'
 

@@ -1,11 +1,10 @@
 // The definition of a command, and the context in which it runs.
 import type { WorkBudget } from '@quorate/lua'
+import type { CommandSettings, Reply } from '@quorate/protocol'
 import { EMPTY_BUFFER, keywordOf } from './arguments.ts'
 import { storedKey } from './databases.ts'
 import type { Draft } from './draft.ts'
 import type { ProgramHost } from './host.ts'
-import type { Reply } from './reply.ts'
-import type { CommandSettings } from './settings.ts'
 import { parseInteger } from './values.ts'
 
 export interface CommandContext {

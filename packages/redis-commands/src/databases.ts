@@ -1,9 +1,8 @@
 // Maps the numbered databases of Redis to key prefixes.
 import assert from 'node:assert/strict'
-import { pinnedDatabases } from '@quorate/protocol'
+import { type CommandSettings, DATABASES, pinnedDatabases } from '@quorate/protocol'
 import { integerOf } from './arguments.ts'
 import { CommandError } from './errors.ts'
-import type { CommandSettings } from './settings.ts'
 
 /** Each port has the databases 0 to 15. The cluster port's are stored under these numbers, and the plain port's under the next sixteen. */
 export const DATABASES_PER_PORT = 16
@@ -14,8 +13,6 @@ const prefixes: readonly Buffer[] = [
   ),
   ...pinnedDatabases.map(({ prefix }) => Buffer.from(prefix)),
 ]
-
-export const DATABASES = 32
 
 export const isPinnedDatabase = (database: number): boolean => database >= DATABASES_PER_PORT
 

@@ -1,7 +1,7 @@
 // The ways in which a command fails.
-import { type LargeProgramLimits, limits, quotedKey } from '@quorate/protocol'
+import { ErrorReply, type LargeProgramLimits, limits, NULL_ARRAY, quotedKey } from '@quorate/protocol'
 import { limitError, memoryAdvice } from './limit-errors.ts'
-import { ErrorReply, REPLY_BYTES_MAX, REPLY_VALUES_MAX } from './reply.ts'
+import { REPLY_BYTES_MAX, REPLY_VALUES_MAX } from './reply-size.ts'
 
 /** Ends a command, and undoes its writes. A script can catch it. */
 export class CommandError extends Error {
@@ -92,3 +92,7 @@ export const notAllowed = (action: string): TransactionAbort =>
 /** The key is converted because each character of an error reply stands for one byte. */
 export const keyNotAllowed = (access: 'read' | 'write', key: Buffer): TransactionAbort =>
   notAllowed(`${access} the key ${Buffer.from(quotedKey(key)).toString('latin1')}`)
+
+/** Returns true if a blocked client must go on waiting. As in Redis, a key of another type does not end its wait. */
+export const isEmptyReply = (reply: unknown): boolean =>
+  reply === 0 || reply === NULL_ARRAY || (reply instanceof ErrorReply && reply.text === wrongType.text)

@@ -26,8 +26,6 @@ export { sortDestinationOf } from './keys/sort.ts'
 export { futureTtlOf, ttlOf, type Unit, units } from './ttl.ts'
 export { leftOutMessageOf, noFunctions } from './left-out.ts'
 export {
-  decodeLimitError,
-  encodeLimitError,
   isLiftedWhenLarge,
   limitError,
   type LimitName,
@@ -36,27 +34,11 @@ export {
   type ProgramLimit,
   programLimitError,
 } from './limit-errors.ts'
-export {
-  decodeProgram,
-  encodeProgram,
-  type ProgramBody,
-  programBytes,
-  type ProgramCommand,
-} from './program/body.ts'
-export {
-  isEmptyReply,
-  decodeProgramReply,
-  encodeProgramReply,
-  type ProgramReply,
-  type PublishedMessage,
-} from './program/program-reply.ts'
-export { type AggregateKind, ReplyCursor } from './program/reply-cursor.ts'
 export type { LaneOutcome, LaneResult, LaneSharing, BodyAt } from './program/lane.ts'
 export { ProgramRunner } from './program/runner.ts'
-export * from './reply.ts'
+export * from './reply-size.ts'
 export { declaresNoWrites, evalCommands, type EvalSpec, parseKeyCount, type Script } from './scripts/eval.ts'
 export { ScriptLru, shaOf } from './scripts/script-lru.ts'
-export { type CommandSettings, defaultCommandSettings } from './settings.ts'
 export { isString } from './strings/access.ts'
 export { isUnderLockPrefix } from './lock-prefixes.ts'
 export { isLockSized } from './strings/locks.ts'

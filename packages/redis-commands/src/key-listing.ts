@@ -3,8 +3,7 @@
 // A large program asks its host once for each literal prefix, and sorts the keys by their CRC-32, which is the cursor. Each step looks up
 // the program's own writes for the keys that it visits. Keys that the program has created join the listing when a scan begins.
 import { crc32 } from 'node:zlib'
-import { KeySet, type ScannedKey } from '@quorate/protocol'
-import { bufferOf } from './values.ts'
+import { bufferOf, KeySet, type ScannedKey } from '@quorate/protocol'
 
 export type ListedKind = ScannedKey['kind']
 

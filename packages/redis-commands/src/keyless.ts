@@ -1,11 +1,10 @@
 // The commands without keys that a script may call.
-import { type ChannelMessage, limits, TOPIC_BYTES_MAX } from '@quorate/protocol'
+import { type ChannelMessage, limits, OK, type Reply, StatusReply, TOPIC_BYTES_MAX } from '@quorate/protocol'
 import { EMPTY_BUFFER } from './arguments.ts'
 import type { KeyCommand, KeyCommands } from './command.ts'
 import { parseDatabase } from './databases.ts'
 import { CommandError } from './errors.ts'
 import { wallTimeOf } from './host.ts'
-import { OK, type Reply, StatusReply } from './reply.ts'
 
 const PUBLISH_WORK = 5
 

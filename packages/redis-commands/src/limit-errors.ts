@@ -1,8 +1,13 @@
 // The errors of commands that exceed a limit (docs/operations/limits.md, "Limits of Redis commands"). Each carries its limit's name in its
 // text, which survives Lua's error handling and the stored reply, so that the Redis port can count it.
 import type { ScriptLimit } from '@quorate/lua'
-import { type LargeProgramLimits, largeProgramLimits, limits, programLimits } from '@quorate/protocol'
-import { ErrorReply } from './reply.ts'
+import {
+  ErrorReply,
+  type LargeProgramLimits,
+  largeProgramLimits,
+  limits,
+  programLimits,
+} from '@quorate/protocol'
 
 /** The limits that the leader checks for a whole program. */
 export type ProgramLimit =
@@ -106,14 +111,3 @@ const fixedLimits: ReadonlySet<LimitName> = new Set(['pattern_work', 'collection
 /** Returns true if a program that has ended as `tooLarge` for this limit is worth sending again as a large one. */
 export const isLiftedWhenLarge = (limit: LimitName | null): boolean =>
   limit !== null && !fixedLimits.has(limit)
-
-/** The client's own refusal does not say which limit the program exceeded, nor does a result that 0.4.0 has stored. */
-const unnamedLimit = new ErrorReply(
-  'ERR the command, script or transaction sends, reads, changes or returns too much at once; use smaller ranges or batches; nothing was done',
-)
-
-/** Encodes the error that accompanies `tooLarge`. */
-export const encodeLimitError = ({ text }: ErrorReply): Uint8Array => Buffer.from(text, 'latin1')
-
-export const decodeLimitError = (bytes: Uint8Array): ErrorReply =>
-  bytes.length === 0 ? unnamedLimit : new ErrorReply(Buffer.from(bytes).toString('latin1'))

@@ -1,7 +1,6 @@
 // The prefixes with which an operator names the keys that are locks (docs/guide/from-redis.md, "Locks").
-import { databaseOfKey, startsWith } from '@quorate/protocol'
+import { type CommandSettings, databaseOfKey, startsWith } from '@quorate/protocol'
 import { prefixOf } from './databases.ts'
-import type { CommandSettings } from './settings.ts'
 
 /** Returns true if the operator's prefixes make this stored key a lock, whatever its type, and whichever command writes it. */
 export function isUnderLockPrefix(key: Buffer, { lockPrefixes }: CommandSettings): boolean {

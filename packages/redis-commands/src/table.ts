@@ -1,4 +1,5 @@
 // Lists the commands, and calls one.
+import type { Reply } from '@quorate/protocol'
 import { EMPTY_BUFFER } from './arguments.ts'
 import { groupPollCommands } from './collections/commands/group-read.ts'
 import { collectionCommands } from './collections/table.ts'
@@ -11,7 +12,6 @@ import { flushCommands } from './keys/flush.ts'
 import { inspectingCommands } from './keys/inspect.ts'
 import { genericCommands } from './keys/keys.ts'
 import { sortCommands } from './keys/sort.ts'
-import type { Reply } from './reply.ts'
 import { keyListingCommands } from './keys/keys-and-scan.ts'
 import { waitCommands } from './wait.ts'
 import { bitCountCommands } from './strings/bit-counts.ts'

@@ -1,6 +1,7 @@
 // Converts between Redis's binary-safe strings and the typed values (numbers, strings) of native Quorate clients.
 import { isUtf8 } from 'node:buffer'
 import {
+  bufferOf,
   createBoundedUnpacker,
   describeInstance,
   limits,
@@ -47,9 +48,6 @@ export function storedValueOf(text: Buffer): Value {
 }
 
 /** Wraps the bytes in a Buffer without copying them. */
-export const bufferOf = (bytes: Uint8Array): Buffer =>
-  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-
 /** Returns the string of a value that needs no decoding, and null for any other. The result may be a view, so do not modify it. */
 export function plainStringOf(value: Value): Buffer | null {
   if (value.type === 'integer') return Buffer.from(String(value.integer), 'latin1')

@@ -1,8 +1,8 @@
 // WAIT and WAITAOF. They never block, because a write is acknowledged only when a majority has it on disk.
+import type { Reply } from '@quorate/protocol'
 import { countOf, longOf, refuse } from './collections/commands/parsing.ts'
 import type { KeyCommands } from './command.ts'
 import { NO_BYTES } from './formats/page.ts'
-import type { Reply } from './reply.ts'
 
 /** Answers `WAIT replicas timeout`. `copies` is the number of followers that have the connection's writes. */
 export function waitReply([replicas, timeout]: readonly Buffer[], copies: number): Reply {

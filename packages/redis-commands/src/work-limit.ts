@@ -37,6 +37,9 @@ export const readExceedsMainThreadBudget = (earlierWork: number): TooLarge =>
     ? exceedsMainThreadBudget()
     : new TooLarge(programLimitError('read_only_work', mainThreadBudget.readWork / 1_000))
 
+/** Decoding this many bytes of a body counts as a microsecond of work. */
+export const BODY_BYTES_PER_WORK = 128
+
 /** About 30 s. The shard's writes wait meanwhile, and the program's deadline is 60 s. */
 export const LARGE_WORK_MAX = 30_000_000
 /** A small member takes some 20 bytes, and a script that calls a command for it some 40 microseconds. */

@@ -1,7 +1,7 @@
 // The keyspace events that a program collects. `redis-compare` checks the events of all commands against Redis.
-import { parseKeyspaceEvents } from '@quorate/protocol'
+import { encodeProgram, parseKeyspaceEvents, type ProgramBody } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { encodeProgram, type ProgramBody, ProgramRunner } from '../src/index.ts'
+import { ProgramRunner } from '../src/index.ts'
 import { bytes, MemoryHost } from './memory-host.ts'
 
 function hostWith(letters: string): MemoryHost {

@@ -1,26 +1,26 @@
 // Runs programs against entries in memory, as a leader does, and shows replies as plain values.
 import {
+  decodeProgramReply,
   type Effect,
+  encodeProgram,
+  ErrorReply,
   keyKindOf,
   largeProgramLimits,
   type LargeProgramLimits,
+  NULL_ARRAY,
+  type ProgramBody,
   type ProgramEntry,
+  type Reply,
   slotOf,
+  StatusReply,
 } from '@quorate/protocol'
 import { expect } from 'vitest'
 import {
-  decodeProgramReply,
-  encodeProgram,
-  ErrorReply,
   limitOf,
-  NULL_ARRAY,
   type LargeProgramHost,
-  type ProgramBody,
   type ProgramHost,
   ProgramRunner,
-  type Reply,
   type RowWaits,
-  StatusReply,
   storedKey,
 } from '../src/index.ts'
 

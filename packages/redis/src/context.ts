@@ -1,14 +1,13 @@
 // The context that a command handler receives in addition to its arguments.
+import { type CommandSpec, storedDatabase, type EvalSpec, storedKey } from '@quorate/redis-commands'
 import {
+  type AbortCheck,
+  type CommandBody,
   type CommandSettings,
-  type CommandSpec,
   defaultCommandSettings,
-  storedDatabase,
   type ErrorReply,
-  type EvalSpec,
-  storedKey,
-} from '@quorate/redis-commands'
-import type { AbortCheck, CommandBody, ScanCursor } from '@quorate/protocol'
+  type ScanCursor,
+} from '@quorate/protocol'
 import type { BudgetQueue } from '@quorate/runtime'
 import type { Batcher } from './batch/batcher.ts'
 import type { ClusterClient } from './cluster/cluster-client.ts'

@@ -1,8 +1,8 @@
 // One database of a single server or of a Redis Cluster, with a connection to each primary.
 import assert from 'node:assert/strict'
 import type { CallOptions } from '@quorate/inspection'
-import { DATABASES, DATABASES_PER_PORT, prefixOf, storedNumberAdvice } from '@quorate/redis-commands'
-import { limits, slotOf } from '@quorate/protocol'
+import { DATABASES_PER_PORT, prefixOf, storedNumberAdvice } from '@quorate/redis-commands'
+import { DATABASES, limits, slotOf } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
 import { type ClusterShard, shardsOf, slotMapOf } from './cluster-slots.ts'
 import { hashOf } from './key-filter.ts'

@@ -11,11 +11,11 @@ import {
   encodeLargeWrite,
   type GroupId,
   KeyMap,
-  type LargeValueReply,
   largeWriteOutcomes,
   limits,
   type Position,
   type Result,
+  type ValueReply,
   describeOverload,
   pinnedDatabaseOf,
 } from '@quorate/protocol'
@@ -33,7 +33,7 @@ import type { UserCall } from './user-call.ts'
 
 type Failed = Extract<CallResult, { readonly failure: Failure }>
 
-type Replied = Extract<LargeValueReply, { type: 'fields' }> & {
+type Replied = ValueReply & {
   readonly position: Position
   readonly group: GroupId
 }
@@ -177,7 +177,9 @@ function repliedIn(ended: CallResult, key: Uint8Array): Replied | Failed {
     })
   try {
     const reply = decodeLargeValueReply(result.reply)
-    return reply.type === 'error' ? refusalOf(reply.text) : { ...reply, position, group: ended.group }
+    return reply.type === 'error'
+      ? refusalOf(Buffer.from(reply.error.text, 'latin1').toString())
+      : { ...reply, position, group: ended.group }
   } catch (cause) {
     const failure: Failure = {
       code: 'BAD_FRAME',

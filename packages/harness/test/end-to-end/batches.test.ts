@@ -1,6 +1,12 @@
 // The batches of the Redis port on a real client and real nodes, under virtual time (docs/internals/redis-port.md, "Batches").
-import { decodeProgramReply, encodeProgram } from '@quorate/redis-commands'
-import { type Program, QuorateError, type RawClient, slotOf } from '@quorate/protocol'
+import {
+  decodeProgramReply,
+  encodeProgram,
+  type Program,
+  QuorateError,
+  type RawClient,
+  slotOf,
+} from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { createSimulatedClient } from '../../src/simulator/seed/simulated-client.ts'
 import { SimulatedCluster } from '../../src/simulator/cluster/simulated-cluster.ts'

@@ -2,7 +2,9 @@
 import type { Program, ProgramResult } from '../command/program.ts'
 import { QuorateError } from '../errors/errors.ts'
 import type { PinnedDatabase } from '../keys/pinned-database.ts'
-import { encodeCommand, isOkReply } from '../program-bodies/large-value-program.ts'
+import { encodeProgram } from '../program-bodies/body.ts'
+import { decodeProgramReply } from '../program-bodies/program-reply.ts'
+import { OK } from '../program-bodies/reply.ts'
 
 /**
  * Resolves with false if nothing was done, and the caller must delete the keys one by one: the token may write only some of the keys, or a
@@ -13,9 +15,10 @@ export async function flushAtOnce(
   { number, prefix }: PinnedDatabase,
 ): Promise<boolean> {
   try {
-    const body = encodeCommand(['flushdb'], number)
+    const body = encodeProgram({ commands: [{ database: number, argv: [Buffer.from('flushdb')] }] })
     const { status, reply } = await client.runProgram({ key: prefix, body, isReadOnly: false })
-    return status === 'replied' && isOkReply(reply)
+    const decoded = status === 'replied' ? decodeProgramReply(reply) : null
+    return decoded?.type === 'ran' && decoded.replies[0] === OK
   } catch (error) {
     if (error instanceof QuorateError && error.code === 'MIXED_VERSIONS' && error.outcome === 'not-done')
       return false

@@ -1,6 +1,7 @@
 // The parts of a collection's stored form that nodes, clients and backups share (docs/internals/collections.md). The trees inside heads and
 // pages are known only to the package `redis-commands`.
 import { limits } from '../limits.ts'
+import { bufferOf } from '../bytes/buffer-view.ts'
 import { isNatural } from '../bytes/numbers.ts'
 import { slotOf } from '../keys/slot.ts'
 
@@ -48,9 +49,6 @@ export const OWNER_PREFIX: Uint8Array = OWNER_MARK
 
 const CLOSING_BRACE = 0x7d
 
-const viewOf = (bytes: Uint8Array): Buffer =>
-  bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-
 function hasMark(bytes: Uint8Array, at: number, mark: Uint8Array): boolean {
   for (let index = 0; index < mark.length; index += 1) if (bytes[at + index] !== mark[index]) return false
   return true
@@ -92,7 +90,7 @@ export const GROUPS_MARK = 1
 /** Returns null unless the value is a valid head. The id is a view. */
 export function decodeCollectionHeader(bytes: Uint8Array): CollectionHeader | null {
   if (!isCollectionHead(bytes)) return null
-  const view = viewOf(bytes)
+  const view = bufferOf(bytes)
   const idAt = HEAD_MARK.length + 1
   const type = collectionTypes[view.readUInt8(HEAD_MARK.length)]
   const length = view.readDoubleLE(idAt + COLLECTION_ID_BYTES)
@@ -106,7 +104,7 @@ export function writeCollectionHeader(
   head: Uint8Array,
   { type, id, length, pageBytes }: CollectionHeader,
 ): void {
-  const view = viewOf(head)
+  const view = bufferOf(head)
   const idAt = HEAD_MARK.length + 1
   view.set(HEAD_MARK)
   view.writeUInt8(collectionTypes.indexOf(type), HEAD_MARK.length)
@@ -185,5 +183,5 @@ export function encodeOwnerRecord({ key, isDead, keepUntil }: OwnerRecord): Uint
 /** Returns null if the bytes are malformed. The key is a view. */
 export function decodeOwnerRecord(bytes: Uint8Array): OwnerRecord | null {
   if (bytes.length <= 9 || bytes.length > 9 + limits.storedKeyBytes) return null
-  return { isDead: bytes[0] !== 0, keepUntil: viewOf(bytes).readDoubleLE(1), key: bytes.subarray(9) }
+  return { isDead: bytes[0] !== 0, keepUntil: bufferOf(bytes).readDoubleLE(1), key: bytes.subarray(9) }
 }

@@ -1,6 +1,6 @@
 // Declares a command on collections in one line.
+import type { Reply } from '@quorate/protocol'
 import type { CommandSpec, KeyCommand } from '../command.ts'
-import type { Reply } from '../reply.ts'
 import { type CollectionHost, withHost } from './host.ts'
 
 export type Handler = (args: readonly Buffer[], host: CollectionHost) => Reply

@@ -1,11 +1,10 @@
 // A collection command's interface to its program. All reads and work pass through here, and count towards the command's limits.
-import { type LargeProgramLimits, limits, type Value } from '@quorate/protocol'
+import { bufferOf, type LargeProgramLimits, limits, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
 import type { EventName } from '../event-names.ts'
 import { isUnderLockPrefix } from '../lock-prefixes.ts'
-import { bufferOf } from '../values.ts'
 import { type Head, HeadValue } from '../formats/head.ts'
 import { checkMembersHeld, checkPagesRead, checkWork, isNearLimit } from './limits.ts'
 import { UNREADABLE_PAGE } from '../formats/page.ts'

@@ -3,7 +3,7 @@ import { type LargeProgramLimits, limits } from '@quorate/protocol'
 import { CommandError, TooLarge } from '../errors.ts'
 import { limitError, memoryAdvice, programLimitError } from '../limit-errors.ts'
 import { LARGE_WORK_MAX } from '../work-limit.ts'
-import { largeValuesMax } from '../reply.ts'
+import { largeValuesMax } from '../reply-size.ts'
 
 /**
  * Members of a sorted set that have the same score must differ within this many bytes (256 KiB). A separator is as long as the common

@@ -1,6 +1,5 @@
 // A small collection has so few page numbers that its pages can be found without reading its tree.
-import { isCollectionHead, ownerKey, pageKey, type Value } from '@quorate/protocol'
-import { bufferOf } from '../values.ts'
+import { bufferOf, isCollectionHead, ownerKey, pageKey, type Value } from '@quorate/protocol'
 import { decodeHead, type PageSummary } from '../formats/head.ts'
 import { UNREADABLE_PAGE } from '../formats/page.ts'
 

@@ -37,13 +37,3 @@ export function copyRange(source: Buffer, from: number, to: number, target: Buff
   else for (let index = from; index < to; index += 1) target[at + index - from] = source[index] ?? 0
   return at + to - from
 }
-
-/** The class of Node's Buffers. `Buffer.from` and `subarray` end in it, after checks that take longer than the construction. */
-const BufferView = Reflect.get(Buffer, Symbol.species) as new (
-  memory: ArrayBufferLike,
-  offset: number,
-  length: number,
-) => Buffer
-
-export const viewOf = (memory: ArrayBufferLike, offset: number, length: number): Buffer =>
-  new BufferView(memory, offset, length)

@@ -7,6 +7,7 @@
 // the leader little CPU time, need a second tree with its own undo, merges and memory limits, and slow down HSET on small hashes. Keeping
 // decoded heads across programs gains nothing for a queue, and slows down HSET too.
 import {
+  bufferOf,
   COLLECTION_HEADER_BYTES,
   COLLECTION_ID_BYTES,
   type CollectionType,
@@ -20,7 +21,6 @@ import {
   writeCollectionHeader,
 } from '@quorate/protocol'
 import { EditedValue } from './edited-value.ts'
-import { bufferOf } from '../values.ts'
 import { EMPTY_LEAF, NO_BYTES, UNREADABLE_PAGE } from './page.ts'
 
 /** What a head records about its pages. */

@@ -1,7 +1,8 @@
 // The bytes of one page of a tree (docs/internals/collections.md, "Pages"). A page is never changed in place, so views of it stay valid.
 //
 // Commands search and patch these bytes without decoding the page.
-import { compareRange, copyRange, viewOf } from './byte-ranges.ts'
+import { bufferView } from '@quorate/protocol'
+import { compareRange, copyRange } from './byte-ranges.ts'
 import { PrefixedItem } from './prefixed-item.ts'
 
 export interface Item {
@@ -70,7 +71,7 @@ export class ItemCursor {
   /** Works like `page.subarray`. */
   view(from: number, to: number): Buffer {
     if (from > to) throw UNREADABLE_PAGE
-    return viewOf((this.#memory ??= this.page.buffer), this.page.byteOffset + from, to - from)
+    return bufferView((this.#memory ??= this.page.buffer), this.page.byteOffset + from, to - from)
   }
 
   get key(): Buffer {

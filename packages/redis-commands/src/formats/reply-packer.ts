@@ -1,7 +1,6 @@
 // Encodes a long list of strings as `program-reply.ts` would, straight from the bytes of pages.
+import { PackedReply, replyTags } from '@quorate/protocol'
 import { copyRange } from './byte-ranges.ts'
-import { PackedReply } from '../reply.ts'
-import { tags } from './reply-tags.ts'
 
 /** `tag u8 | length u32`. */
 const HEADER_BYTES = 5
@@ -20,7 +19,7 @@ export class ReplyPacker {
   #contentBytes = 0
 
   bulk(source: Buffer, from: number, to: number): void {
-    this.#begin(tags.bulk, to - from)
+    this.#begin(replyTags.bulk, to - from)
     if (to - from <= COPIED_BYTES_MAX) this.#to = copyRange(source, from, to, this.#chunk, this.#to)
     else {
       this.#endPart()
@@ -29,7 +28,7 @@ export class ReplyPacker {
   }
 
   double(printed: string): void {
-    this.#begin(tags.double, printed.length)
+    this.#begin(replyTags.double, printed.length)
     for (let at = 0; at < printed.length; at += 1) this.#chunk[this.#to + at] = printed.charCodeAt(at)
     this.#to += printed.length
   }

@@ -1,9 +1,9 @@
 // FLUSHDB of a pinned database, as a command of a program (docs/internals/flush.md).
+import { OK } from '@quorate/protocol'
 import { keywordOf, syntaxError } from '../arguments.ts'
 import type { KeyCommands } from '../command.ts'
 import { isPinnedDatabase, prefixOf } from '../databases.ts'
 import { CommandError } from '../errors.ts'
-import { OK } from '../reply.ts'
 
 /** Every kind of flush takes SYNC, ASYNC or nothing. */
 export const areFlushOptions = (options: readonly Buffer[]): boolean =>

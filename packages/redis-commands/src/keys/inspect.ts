@@ -1,10 +1,9 @@
 // OBJECT and MEMORY, which report how data is stored. Most tools and libraries only check that these commands succeed.
-import { valueLength } from '@quorate/protocol'
+import { type Reply, valueLength } from '@quorate/protocol'
 import { EMPTY_BUFFER, integerOf, keywordOf, parseLong, syntaxError, unsupported } from '../arguments.ts'
 import { describeCollection } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { helpOf } from '../help.ts'
-import type { Reply } from '../reply.ts'
 import { isString, stringOrNull } from '../strings/access.ts'
 import { largeHeadOf } from '../strings/large-value.ts'
 

@@ -1,5 +1,5 @@
 // KEYS and SCAN in scripts. They work in pinned databases, because each of those is one slot.
-import { Glob, isDataKind, keyKindOf, limits } from '@quorate/protocol'
+import { bufferOf, Glob, isDataKind, keyKindOf, limits, type Reply } from '@quorate/protocol'
 import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { isPinnedDatabase, prefixOf } from '../databases.ts'
@@ -9,8 +9,6 @@ import { CommandError, TooLarge } from '../errors.ts'
 import type { LargeProgramHost } from '../host.ts'
 import { type ListedKind, KeyListing, type ListedKey } from '../key-listing.ts'
 import { limitError, programLimitError } from '../limit-errors.ts'
-import type { Reply } from '../reply.ts'
-import { bufferOf } from '../values.ts'
 
 /** Redis takes 10. Here each script lists the keys anew, so a caller that runs one script for each SCAN needs larger steps. */
 const COUNT_DEFAULT = 1_000

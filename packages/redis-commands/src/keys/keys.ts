@@ -1,5 +1,5 @@
 // Commands on keys of any type, including expiry.
-import { redisTypeOf } from '@quorate/protocol'
+import { redisTypeOf, type Reply, StatusReply } from '@quorate/protocol'
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
 import { discardPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
@@ -7,7 +7,6 @@ import { sampleOf } from '../draft-entry.ts'
 import { CommandError } from '../errors.ts'
 import { wallTimeOf } from '../host.ts'
 import { deleteKey, expireKey } from '../key-removal.ts'
-import { type Reply, StatusReply } from '../reply.ts'
 import { ttlOf, type Unit } from '../ttl.ts'
 
 const del: KeyCommand = {

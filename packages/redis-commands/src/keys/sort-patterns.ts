@@ -1,12 +1,12 @@
 // The patterns of SORT's options BY and GET, which name a string or a field of a hash for each member.
-import { isCollectionKey, keyKindOf } from '@quorate/protocol'
+import { ErrorReply, isCollectionKey, keyKindOf } from '@quorate/protocol'
 import { RedisHash } from '../collections/hash.ts'
 import type { CollectionHost } from '../collections/host.ts'
 import type { CommandContext } from '../command.ts'
 import { sampleOf } from '../draft-entry.ts'
 import type { DraftEntry } from '../draft.ts'
 import { CommandError, CrossSlotError, valuesTooLarge, wrongKeyLength } from '../errors.ts'
-import { ErrorReply, REPLY_BYTES_MAX } from '../reply.ts'
+import { REPLY_BYTES_MAX } from '../reply-size.ts'
 import { stringOrNull } from '../strings/access.ts'
 
 /** The member takes the place between `before` and `after`. */

@@ -1,6 +1,6 @@
 // Runs neighbouring additions to one collection in one pass, so that they read and rewrite each page once (docs/internals/collections.md,
 // "Many members").
-import type { CollectionType } from '@quorate/protocol'
+import type { CollectionType, ProgramCommand, Reply } from '@quorate/protocol'
 import assert from 'node:assert/strict'
 import type { CommandContext } from '../command.ts'
 import type { DraftEvents } from '../draft-events.ts'
@@ -8,8 +8,6 @@ import { CommandError } from '../errors.ts'
 import type { EventName } from '../event-names.ts'
 import { compareBytes } from '../formats/byte-ranges.ts'
 import { NO_BYTES } from '../formats/page.ts'
-import type { ProgramCommand } from './body.ts'
-import type { Reply } from '../reply.ts'
 import { commandNameOf } from '../table.ts'
 import { argumentBytesOf } from '../work-limit.ts'
 import { Collection } from '../collections/collection.ts'

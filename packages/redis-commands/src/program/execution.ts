@@ -1,6 +1,17 @@
 // One run of a program, from the check of its watched keys to its effects.
 import { type LuaEngine, scriptLimits, WAITS, WorkBudget } from '@quorate/lua'
-import { type LargeProgramLimits, programLimits, slotOf } from '@quorate/protocol'
+import {
+  defaultCommandSettings,
+  type ErrorReply,
+  type LargeProgramLimits,
+  type ProgramBody,
+  type ProgramCommand,
+  programLimits,
+  type ProgramReply,
+  type PublishedMessage,
+  type Reply,
+  slotOf,
+} from '@quorate/protocol'
 import { EMPTY_BUFFER, unsupported } from '../arguments.ts'
 import { addInOnePass, sharedAdditions } from './additions.ts'
 import { acceptsCount, type CommandContext, fullNameOf, keysIn } from '../command.ts'
@@ -10,6 +21,7 @@ import {
   CommandError,
   crossDatabase,
   CrossSlotError,
+  isEmptyReply,
   repliesTooLarge,
   TooLarge,
   tooManyReplies,
@@ -19,17 +31,9 @@ import {
 } from '../errors.ts'
 import { type Lookups, NO_LOOKUPS, type ProgramHost, type ProgramOutcome } from '../host.ts'
 import { programLimitError } from '../limit-errors.ts'
-import {
-  type ErrorReply,
-  largeValuesMax,
-  type Reply,
-  REPLY_BYTES_MAX,
-  REPLY_VALUES_MAX,
-  ReplySize,
-} from '../reply.ts'
+import { largeValuesMax, REPLY_BYTES_MAX, REPLY_VALUES_MAX, ReplySize } from '../reply-size.ts'
 import { evalCommands, type EvalSpec, runScript, type Script } from '../scripts/eval.ts'
 import { type ScriptLru, shaOf } from '../scripts/script-lru.ts'
-import { defaultCommandSettings } from '../settings.ts'
 import {
   callCommand,
   callCommandInSlices,
@@ -37,8 +41,6 @@ import {
   commandsInPrograms,
   FAILURE_WORK,
 } from '../table.ts'
-import type { ProgramBody, ProgramCommand } from './body.ts'
-import { isEmptyReply, type ProgramReply, type PublishedMessage } from './program-reply.ts'
 import { callOrWait } from '../scripts/row-waits.ts'
 import { argumentBytesOf, LARGE_WORK_MAX, largeWorkLimit, mainThreadBudget } from '../work-limit.ts'
 

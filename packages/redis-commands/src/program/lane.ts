@@ -1,12 +1,18 @@
 // Runs neighbouring programs of a bundle in one draft, so that they read and encode each row once, and share one admission and one list of
 // effects (docs/internals/programs.md, "Lanes"). Each program keeps its own reply, seed and limit of work.
 import { scriptLimits } from '@quorate/lua'
+import {
+  decodeProgram,
+  encodeProgramReply,
+  type ProgramBody,
+  type ProgramCommand,
+  type ProgramReply,
+} from '@quorate/protocol'
 import type { ProgramHost, ProgramOutcome } from '../host.ts'
 import { commandNameOf } from '../table.ts'
 import { hasSameKey } from './additions.ts'
-import { BODY_BYTES_PER_WORK, decodeProgram, type ProgramBody, type ProgramCommand } from './body.ts'
+import { BODY_BYTES_PER_WORK } from '../work-limit.ts'
 import { type ExecutionDeps, ProgramExecution, SHARED_BYTES_MAX } from './execution.ts'
-import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
 
 /**
  * Which programs may share a lane. Effects show only the last change of each key, and admission sees only their sum. With `additions`, the

@@ -1,12 +1,17 @@
 // The entry point for running programs. A runner holds what outlives a run: the Lua engine and the texts of scripts.
 import { LuaEngine } from '@quorate/lua'
+import {
+  decodeProgram,
+  encodeProgramReply,
+  ErrorReply,
+  type ProgramBody,
+  type ProgramReply,
+} from '@quorate/protocol'
 import { NO_LOOKUPS, type ProgramHost, type ProgramOutcome } from '../host.ts'
-import { ErrorReply } from '../reply.ts'
+import { BODY_BYTES_PER_WORK } from '../work-limit.ts'
 import { ScriptLru } from '../scripts/script-lru.ts'
-import { BODY_BYTES_PER_WORK, decodeProgram, type ProgramBody } from './body.ts'
 import { ProgramExecution } from './execution.ts'
 import { ProgramLane, type LaneOutcome, type LaneSharing, type BodyAt } from './lane.ts'
-import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
 
 /** The size of the script cache (32 MiB). An evicted script costs its next caller one extra round trip. */
 const SCRIPTS_BYTES_MAX = 33_554_432

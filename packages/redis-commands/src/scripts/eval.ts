@@ -1,5 +1,6 @@
 // EVAL and its relatives: runs a script, and the commands that it calls.
 import { type LuaEngine, type LuaReply, scriptFlags, scriptLimits, WAITS } from '@quorate/lua'
+import { ErrorReply, type Reply } from '@quorate/protocol'
 import { integerOf } from '../arguments.ts'
 import {
   acceptsCount,
@@ -15,7 +16,7 @@ import type { ProgramHost, RowWaits } from '../host.ts'
 import { leftOutMessageOf } from '../left-out.ts'
 import { limitError, memoryAdvice } from '../limit-errors.ts'
 import { callOrWait } from './row-waits.ts'
-import { ErrorReply, largeValuesMax, type Reply } from '../reply.ts'
+import { largeValuesMax } from '../reply-size.ts'
 import { callCommand, commandNameOf, commandsInScripts, FAILURE_WORK } from '../table.ts'
 import { redisVersionOf } from '../version.ts'
 import { fromLua, toLua } from './lua-replies.ts'

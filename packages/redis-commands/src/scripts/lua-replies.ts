@@ -15,7 +15,7 @@ import {
   SetReply,
   StatusReply,
   VerbatimReply,
-} from '../reply.ts'
+} from '@quorate/protocol'
 
 const isList = (reply: object): reply is readonly unknown[] => Array.isArray(reply)
 

@@ -1,10 +1,10 @@
 // Runs one command at a host that waits for rows on disk instead of guessing them (docs/internals/programs.md, "Rows on disk").
 import { WAITS } from '@quorate/lua'
+import type { Reply } from '@quorate/protocol'
 import { type CommandContext, type KeyCommand, keyOf } from '../command.ts'
 import { CommandError, TooLarge } from '../errors.ts'
 import type { RowWaits } from '../host.ts'
 import type { CountedCommand } from '../lookups.ts'
-import type { Reply } from '../reply.ts'
 import { callCommand } from '../table.ts'
 
 /** A command with this many arguments takes longer than a fetch, so it does not run on the guess that its key is missing. */

@@ -1,6 +1,7 @@
 // Reads and writes the strings of a draft. Keys include the prefix of their database.
 import { isUtf8 } from 'node:buffer'
 import {
+  bufferOf,
   isCollectionHead,
   isLargeValueHead,
   isTaggedValue,
@@ -14,7 +15,7 @@ import type { CommandContext } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, taggedEntry, valueTooLarge, wrongType } from '../errors.ts'
 import type { EventName } from '../event-names.ts'
-import { bufferOf, headerBytesOf, isBinary, plainStringOf, redisStringOf, storedValueOf } from '../values.ts'
+import { headerBytesOf, isBinary, plainStringOf, redisStringOf, storedValueOf } from '../values.ts'
 import { ChunkedBytes } from '../formats/chunked-bytes.ts'
 import { EditedValue } from '../formats/edited-value.ts'
 import { chargeBytes, largeHeadOf, wholeValueOf, writeValue } from './large-value.ts'

@@ -1,10 +1,10 @@
 // BITCOUNT, BITPOS and BITOP, which count, find and combine the bits of strings.
+import type { Reply } from '@quorate/protocol'
 import { EMPTY_BUFFER, integerOf, keywordOf, offsetOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, TooLarge } from '../errors.ts'
 import { deleteKey } from '../key-removal.ts'
 import { limitError } from '../limit-errors.ts'
-import type { Reply } from '../reply.ts'
 import { findString, readString, type StringRanges, writeString } from './access.ts'
 import { bitAt } from './bits.ts'
 

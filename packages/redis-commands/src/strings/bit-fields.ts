@@ -1,8 +1,8 @@
 // BITFIELD, which operates on integers of arbitrary width packed into a string.
+import type { Reply } from '@quorate/protocol'
 import { EMPTY_BUFFER, keywordOf, parseInt64, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError } from '../errors.ts'
-import type { Reply } from '../reply.ts'
 import { openString, type StringRanges } from './access.ts'
 import { checkWrittenBit, parseBitOffset } from './bits.ts'
 import { editString, type StringEditor } from './edit.ts'

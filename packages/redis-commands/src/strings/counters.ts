@@ -1,11 +1,10 @@
 // Counter commands. They count with 64 bits, as Redis does. An integer beyond 2^53 is stored as a string of digits, so that Quorate's
 // client never reads it as a rounded number (docs/guide/values.md, "Large counters").
-import type { Value } from '@quorate/protocol'
+import type { Reply, Value } from '@quorate/protocol'
 import { EMPTY_BUFFER, parseInt64 } from '../arguments.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { type DraftEntry, draftEntry } from '../draft.ts'
 import { CommandError } from '../errors.ts'
-import type { Reply } from '../reply.ts'
 import { parseInteger, storedValueOf } from '../values.ts'
 import { stringOf } from './access.ts'
 import { formatDecimal, parseDecimal, addIntegers } from '../arithmetic.ts'

@@ -3,11 +3,11 @@
 // A value takes up to 3,000 bytes until about 1,600 distinct elements, and then 12 KiB. A PFADD that changes no register writes nothing,
 // unless a script calls it or it shares a commit with other writes. It first runs as a read, because a writing program logs its reply even
 // without effects. A PFADD that changes a register therefore waits for a read and a write.
+import { OK, type Reply } from '@quorate/protocol'
 import { EMPTY_BUFFER } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, TooLarge } from '../errors.ts'
 import { limitError } from '../limit-errors.ts'
-import { OK, type Reply } from '../reply.ts'
 import { readString, replaceString } from './access.ts'
 import { denseRankAt, encodeDense, mergeDense, writeDenseRank } from '../hyperloglog/dense.ts'
 import { cachedCountOf, isDense, isHyperLogLog, markCountStale } from '../hyperloglog/header.ts'

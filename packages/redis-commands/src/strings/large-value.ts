@@ -4,6 +4,7 @@
 // the rest of the pages that it touches. `STRLEN` reads only the head. `GETRANGE`, `GETBIT`, `BITFIELD_RO`, `BITCOUNT` and `BITPOS` read
 // only the pages of their range, unless a native client has stored something other than a string or bytes.
 import {
+  bufferOf,
   compareBytes,
   decodeLargeValueHead,
   encodeLargeValueHead,
@@ -21,7 +22,7 @@ import type { CommandContext } from '../command.ts'
 import { type DraftEntry, draftEntry } from '../draft.ts'
 import { CommandError, TooLarge, valueTooLarge } from '../errors.ts'
 import { limitError } from '../limit-errors.ts'
-import { bufferOf, headerBytesOf, plainStringOf } from '../values.ts'
+import { headerBytesOf, plainStringOf } from '../values.ts'
 import { EditedValue } from '../formats/edited-value.ts'
 import { isUnderLockPrefix } from '../lock-prefixes.ts'
 import { damaged, isPlausible, PAGE_MARK, pageCountOf, PAGES_MAX, ValuePages } from './value-pages.ts'

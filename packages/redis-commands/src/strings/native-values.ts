@@ -3,6 +3,7 @@
 //
 // They return and compare versions, which an unapplied change lacks. Clients send them as large programs, which see only applied state.
 import {
+  bufferOf,
   classAfterEdit,
   type Condition,
   conditionHolds,
@@ -11,6 +12,7 @@ import {
   decodeTaggedValue,
   isTaggedValue,
   largeWriteOutcomes,
+  type Reply,
   type Value,
   valueHeaderOf,
 } from '@quorate/protocol'
@@ -18,8 +20,6 @@ import { EMPTY_BUFFER, integerOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, TransactionAbort } from '../errors.ts'
-import type { Reply } from '../reply.ts'
-import { bufferOf } from '../values.ts'
 import { largeHeadOf, readLargeRange, wholeValueOf, writeValue } from './large-value.ts'
 
 /** `GETVALUE key [header]`. The reply is described at `encodeLargeRead`. */

@@ -1,5 +1,5 @@
 // Commands that read and write strings.
-import { limits } from '@quorate/protocol'
+import { limits, OK, type Reply } from '@quorate/protocol'
 import { EMPTY_BUFFER, keywordOf, offsetOf, oneOf, parseOptions } from '../arguments.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, valuesTooLarge, wrongArgumentCount } from '../errors.ts'
@@ -7,7 +7,7 @@ import { wallTimeOf } from '../host.ts'
 import { futureTtlOf, type Unit, units } from '../ttl.ts'
 import { deleteKey, expireKey } from '../key-removal.ts'
 import { limitError } from '../limit-errors.ts'
-import { OK, type Reply, REPLY_BYTES_MAX } from '../reply.ts'
+import { REPLY_BYTES_MAX } from '../reply-size.ts'
 import {
   isString,
   openString,

@@ -1,12 +1,17 @@
 // One command's view of the pages of a large value. It reads and writes only the pages that hold the bytes in question
 // (docs/internals/collections.md, "Large values").
-import { type LargeValueHead, OVERFLOW_ROW, pageKey, STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
+import {
+  bufferOf,
+  type LargeValueHead,
+  OVERFLOW_ROW,
+  pageKey,
+  STORED_VALUE_BYTES_MAX,
+} from '@quorate/protocol'
 import { CollectionHost } from '../collections/host.ts'
 import { entryBytes, isOwner } from '../collections/owner.ts'
 import type { CommandContext } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError } from '../errors.ts'
-import { bufferOf } from '../values.ts'
 import { ChunkedBytes } from '../formats/chunked-bytes.ts'
 import { EditedValue } from '../formats/edited-value.ts'
 

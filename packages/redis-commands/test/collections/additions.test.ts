@@ -2,11 +2,10 @@
 import { WorkBudget } from '@quorate/lua'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { defaultCommandSettings, type ProgramCommand } from '@quorate/protocol'
 import { addInOnePass, sharedAdditions } from '../../src/program/additions.ts'
 import { Draft } from '../../src/draft.ts'
 import { CommandError } from '../../src/errors.ts'
-import type { ProgramCommand } from '../../src/program/body.ts'
-import { defaultCommandSettings } from '../../src/settings.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
 import { checkRows } from './rows.ts'
 

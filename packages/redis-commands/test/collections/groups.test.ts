@@ -1,8 +1,8 @@
 // What consumer groups store and read. Their replies are compared with those of Redis in packages/redis/suite/answers.
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { MapReply, type Reply } from '@quorate/protocol'
 import { decodeHead, trailerOf } from '../../src/formats/head.ts'
-import { MapReply, type Reply } from '../../src/index.ts'
 import { exceededLimit, MemoryHost, shown } from '../memory-host.ts'
 import { GroupModel } from './group-model.ts'
 import { checkRows, rowsOf } from './rows.ts'

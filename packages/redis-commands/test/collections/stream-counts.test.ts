@@ -1,6 +1,6 @@
 // A reader that gives a COUNT may take a shorter reply for the end of the stream, so it gets that many entries.
 import { describe, expect, it } from 'vitest'
-import { MapReply } from '../../src/index.ts'
+import { MapReply } from '@quorate/protocol'
 import { exceededLimit, MemoryHost } from '../memory-host.ts'
 
 const KEY = '{a}'

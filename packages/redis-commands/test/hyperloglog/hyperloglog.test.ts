@@ -3,11 +3,10 @@ import assert from 'node:assert/strict'
 import { WorkBudget } from '@quorate/lua'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { defaultCommandSettings, type Reply } from '@quorate/protocol'
 import { Draft } from '../../src/draft.ts'
 import { murmurHash64A } from '../../src/hyperloglog/murmur-hash.ts'
-import type { Reply } from '../../src/reply.ts'
 import { callCommand, commandsInPrograms } from '../../src/table.ts'
-import { defaultCommandSettings } from '../../src/settings.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
 
 const elements = (count: number): string[] => Array.from({ length: count }, (_, at) => `e${at}`)

@@ -1,8 +1,8 @@
 // Which limits end a program as too large, and what a large program does instead. Small pages and limits stand in for real sizes.
 import * as fc from 'fast-check'
-import { largeProgramLimits } from '@quorate/protocol'
+import { ErrorReply, largeProgramLimits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { ErrorReply, isLiftedWhenLarge, limitOf, programLimitError } from '../../src/index.ts'
+import { isLiftedWhenLarge, limitOf, programLimitError } from '../../src/index.ts'
 import { exceededLimit, MemoryHost } from '../memory-host.ts'
 
 const isTransaction = true

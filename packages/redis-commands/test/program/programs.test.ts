@@ -1,8 +1,8 @@
 // What a program does as a whole. The replies of single commands are compared with a real Redis in packages/redis/suite.
-import { limits } from '@quorate/protocol'
+import { decodeProgram, encodeProgram, limits, programBytes } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { decodeProgram, encodeProgram, programBytes, shaOf } from '../../src/index.ts'
+import { shaOf } from '../../src/index.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
 
 const isTransaction = true

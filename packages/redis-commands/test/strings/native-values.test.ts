@@ -4,14 +4,15 @@ import {
   decodeLargeValueReply,
   encodeLargeRead,
   encodeLargeWrite,
+  encodeProgram,
+  encodeProgramReply,
   largeProgramLimits,
   largeWriteOutcomes,
   PLACEHOLDER_BYTES,
   PLACEHOLDER_MARK,
 } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { encodeProgram, keyCommands } from '../../src/index.ts'
-import { encodeProgramReply } from '../../src/program/program-reply.ts'
+import { keyCommands } from '../../src/index.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
 
 const key = bytes('{a}')
@@ -90,7 +91,7 @@ test('a write that keeps the entry keeps its deadline and its pin', () => {
 
 test('a write needs only the right to write, and a read only the right to read', () => {
   const { host, write, read } = open()
-  const denied = { type: 'error', text: expect.stringMatching(/^NOPERM/) as unknown }
+  const denied = { type: 'error', error: { text: expect.stringMatching(/^NOPERM/) as unknown } }
   host.may = (access) => access === 'write'
   expect([write(), write(), read()]).toMatchObject([{ type: 'fields' }, { type: 'fields' }, denied])
   host.may = (access) => access === 'read'

@@ -4,7 +4,7 @@
 // still open. The connection keeps reading, because a paused socket reports no end. `XREAD` polls with the command itself, and consumer
 // groups with `XUNDELIVERED`, which only the port can call.
 import assert from 'node:assert/strict'
-import { NULL_ARRAY } from '@quorate/redis-commands'
+import { NULL_ARRAY } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { ClientState, Context } from '../context.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'

@@ -2,14 +2,13 @@
 import {
   CommandError,
   EMPTY_BUFFER,
-  ErrorReply,
   keywordOf,
   parseGroupRead,
   parseStreamRead,
   parseTimeout,
   storedKey,
 } from '@quorate/redis-commands'
-import { offHeap } from '@quorate/protocol'
+import { ErrorReply, offHeap } from '@quorate/protocol'
 import { checkSlots } from '../cluster/slots.ts'
 import type { PortCommand, CommandHandler, Context } from '../context.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'

@@ -1,7 +1,7 @@
 // Queues the clients that wait for the same key with the same token. One poll serves the whole queue, and only as many clients pop as the
 // key has elements, so that one push does not cause a log entry for each idle worker.
-import { CommandError, ErrorReply } from '@quorate/redis-commands'
-import { KeyMap } from '@quorate/protocol'
+import { CommandError } from '@quorate/redis-commands'
+import { ErrorReply, KeyMap } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import type { Store } from '../state/store.ts'

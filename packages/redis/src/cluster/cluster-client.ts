@@ -8,8 +8,7 @@
 //
 // A plain client can pass the test of `MAP_READER_CHANCE` by luck. Its commands on up to five slots then fail with MOVED, for a second
 // each. If it sends one of these slots here again, it has ignored a redirect, and so counts as plain.
-import { ErrorReply } from '@quorate/redis-commands'
-import { limits } from '@quorate/protocol'
+import { ErrorReply, limits } from '@quorate/protocol'
 import { ExpectedSlots, REDIRECTS_TO_RELOAD } from './expected-slots.ts'
 import { ListedKeys } from './listed-keys.ts'
 import type { SlotHistory } from './slot-history.ts'

@@ -1,6 +1,5 @@
 // Notices that this node is cut off, or that another node has failed (docs/internals/redis-port.md, "Failure detection").
-import { ErrorReply } from '@quorate/redis-commands'
-import type { ClusterContact, ClusterMember } from '@quorate/protocol'
+import { type ClusterContact, type ClusterMember, ErrorReply } from '@quorate/protocol'
 
 export const CHECK_MS = 250
 /** A node that has reached no leader for five seconds is isolated. An election takes about one. */

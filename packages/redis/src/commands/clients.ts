@@ -3,13 +3,11 @@ import {
   CommandError,
   keywordOf,
   notInteger,
-  OK,
   parseLong,
-  type Reply,
   syntaxError,
   wrongArgumentCount,
 } from '@quorate/redis-commands'
-import { REDIS_7_4_LEVEL } from '@quorate/protocol'
+import { OK, REDIS_7_4_LEVEL, type Reply } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import type { ClientQuery } from '../state/server-info.ts'
 

@@ -1,14 +1,6 @@
 // The CLUSTER command, which reports to cluster-mode clients which node serves which slots.
-import {
-  CommandError,
-  ErrorReply,
-  keywordOf,
-  MapReply,
-  OK,
-  type Reply,
-  unsupported,
-} from '@quorate/redis-commands'
-import { limits, slotOf } from '@quorate/protocol'
+import { CommandError, keywordOf, unsupported } from '@quorate/redis-commands'
+import { ErrorReply, limits, MapReply, OK, type Reply, slotOf } from '@quorate/protocol'
 import { isolated } from '../cluster/failure-detector.ts'
 import { slotsIn, type PortTopology } from '../cluster/topology.ts'
 import type { PortCommand, Commands, Context } from '../context.ts'

@@ -1,14 +1,6 @@
 // CONFIG. Clients can change only `notify-keyspace-events` and `tracking-table-max-keys`. All other settings are flags of the node.
-import {
-  CommandError,
-  DATABASES_PER_PORT,
-  keywordOf,
-  MapReply,
-  OK,
-  type Reply,
-  wrongArgumentCount,
-} from '@quorate/redis-commands'
-import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
+import { CommandError, DATABASES_PER_PORT, keywordOf, wrongArgumentCount } from '@quorate/redis-commands'
+import { formatKeyspaceEvents, MapReply, OK, parseKeyspaceEvents, type Reply } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { maxMemoryOf } from '../keyspace/memory-use.ts'

@@ -1,14 +1,10 @@
 // Connection and server commands. Client libraries send some of them when they connect, often just to see whether they succeed.
+import { type ErrorReply, MapReply, OK, type Reply, StatusReply } from '@quorate/protocol'
 import {
   CommandError,
-  type ErrorReply,
   keywordOf,
-  MapReply,
-  OK,
   parseDatabase,
-  type Reply,
   shownDatabase,
-  StatusReply,
   StoredNumberError,
   syntaxError,
   timeReply,

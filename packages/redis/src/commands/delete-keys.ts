@@ -1,6 +1,7 @@
 // DEL and UNLINK of more keys than a program may have. They are the only commands that go on in steps, because a library may swallow
 // the refusal, and its application would then read the keys that it meant to remove.
-import { ErrorReply, limitOf } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
+import { limitOf } from '@quorate/redis-commands'
 import type { CommandHandler, Context, PortRequest } from '../context.ts'
 import { runAsProgram } from '../programs/run-program.ts'
 import { errorReplyOf, partialFailure } from '../protocol/failure-of.ts'

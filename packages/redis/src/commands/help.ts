@@ -1,5 +1,6 @@
 // HELP for the port's own commands. It lists the table of subcommands, from which COMMAND and INFO take them too.
-import { CommandError, helpOf, type Reply, wrongArgumentCount } from '@quorate/redis-commands'
+import type { Reply } from '@quorate/protocol'
+import { CommandError, helpOf, wrongArgumentCount } from '@quorate/redis-commands'
 import { subcommands } from '../protocol/subcommands.ts'
 
 /** The arguments of each subcommand, and what it does here. */

@@ -1,13 +1,7 @@
 // LATENCY. Quorate has no latency monitor, so it replies as Redis does with its monitor and its latency tracking off. Monitoring tools
 // send the command to every server, and log an error if it is unknown.
-import {
-  CommandError,
-  keywordOf,
-  MapReply,
-  type Reply,
-  unsupported,
-  wrongArgumentCount,
-} from '@quorate/redis-commands'
+import { MapReply, type Reply } from '@quorate/protocol'
+import { CommandError, keywordOf, unsupported, wrongArgumentCount } from '@quorate/redis-commands'
 import type { Commands } from '../context.ts'
 import { help } from './help.ts'
 import { shown } from '../protocol/failure-of.ts'

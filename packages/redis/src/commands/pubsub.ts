@@ -1,13 +1,14 @@
 // SUBSCRIBE, PUBLISH and their relatives. The node routes the messages (docs/internals/pubsub.md).
+import { CommandError, EMPTY_BUFFER, keywordOf, unsupported } from '@quorate/redis-commands'
 import {
   bufferOf,
-  CommandError,
-  EMPTY_BUFFER,
-  keywordOf,
+  type ChannelMessage,
+  QuorateError,
   type Reply,
-  unsupported,
-} from '@quorate/redis-commands'
-import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
+  slotOf,
+  type TopicKind,
+  type TopicScope,
+} from '@quorate/protocol'
 import { hasSlot } from '../cluster/topology.ts'
 import type { PortCommand, Commands, Context } from '../context.ts'
 import { listedSlots } from '../keyspace/list-names.ts'

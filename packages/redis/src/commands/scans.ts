@@ -2,17 +2,23 @@
 import {
   areFlushOptions,
   CommandError,
-  DATABASES,
   EMPTY_BUFFER,
-  ErrorReply,
   integerOf,
   limitOf,
   parseOptions,
   prefixOf,
-  type Reply,
   syntaxError,
 } from '@quorate/redis-commands'
-import { compareBytes, limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
+import {
+  compareBytes,
+  DATABASES,
+  ErrorReply,
+  isLongKey,
+  limits,
+  type Reply,
+  type ScanCursor,
+  slotOf,
+} from '@quorate/protocol'
 import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
 import { type PortCommand, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'

@@ -1,12 +1,11 @@
 // SCRIPT and FUNCTION. Scripts themselves run as programs.
+import { OK, type Reply } from '@quorate/protocol'
 import {
   areFlushOptions,
   CommandError,
   EMPTY_BUFFER,
   keywordOf,
   noFunctions,
-  OK,
-  type Reply,
   unsupported,
 } from '@quorate/redis-commands'
 import type { Commands, Context } from '../context.ts'

@@ -3,8 +3,8 @@
 //
 // Only master names that the operator configured are recognized, because some libraries assume that any server that answers SENTINEL is a
 // sentinel.
-import { CommandError, helpOf, MapReply, type Reply, unsupported } from '@quorate/redis-commands'
-import type { ChannelMessage } from '@quorate/protocol'
+import { CommandError, helpOf, unsupported } from '@quorate/redis-commands'
+import { type ChannelMessage, MapReply, type Reply } from '@quorate/protocol'
 import { isolated } from '../cluster/failure-detector.ts'
 import type { NodeEndpoint } from '../cluster/topology.ts'
 import type { Commands, Context } from '../context.ts'

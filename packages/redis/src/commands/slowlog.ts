@@ -1,10 +1,9 @@
 // SLOWLOG, with the replies and errors of Redis.
+import { OK, type Reply } from '@quorate/protocol'
 import {
   CommandError,
   keywordOf,
-  OK,
   parseInteger,
-  type Reply,
   unsupported,
   wrongArgumentCount,
 } from '@quorate/redis-commands'

@@ -1,5 +1,6 @@
 // CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO (docs/guide/client-tracking.md).
-import { CommandError, keywordOf, type Reply, wrongArgumentCount } from '@quorate/redis-commands'
+import type { Reply } from '@quorate/protocol'
+import { CommandError, keywordOf, wrongArgumentCount } from '@quorate/redis-commands'
 import type { Context } from '../context.ts'
 
 /** Libraries send CLIENT CACHING before each read, so as a barrier it would let a pipeline do only one read at a time. */

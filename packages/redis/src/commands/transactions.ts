@@ -1,5 +1,6 @@
 // MULTI, EXEC and WATCH. Commands are queued, and then executed together.
-import { CommandError, ErrorReply, NULL_ARRAY, OK, type Reply } from '@quorate/redis-commands'
+import { ErrorReply, NULL_ARRAY, OK, type Reply } from '@quorate/protocol'
+import { CommandError } from '@quorate/redis-commands'
 import { checkSlots } from '../cluster/slots.ts'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { startInSlices } from '../keyspace/batches.ts'

@@ -1,6 +1,5 @@
 // What the dispatcher asks about commands on which their client may have given up. `../server/abandoned-commands.ts` answers.
-import type { ErrorReply } from '@quorate/redis-commands'
-import type { AbortCheck, RawClient } from '@quorate/protocol'
+import type { AbortCheck, ErrorReply, RawClient } from '@quorate/protocol'
 import type { Job } from './job.ts'
 
 export type WaitingClient = Pick<RawClient, 'shardOf'> & Partial<Pick<RawClient, 'electionWaits'>>

@@ -2,8 +2,7 @@
 //
 // A shard's leader sees only the port's pooled client, whose requests mix the commands of many connections. The leader still logs a line of
 // its own: if callers could turn that off by claiming to be a port, any client could hide its attempts.
-import type { ErrorReply } from '@quorate/redis-commands'
-import { type PortAccess, QuorateError } from '@quorate/protocol'
+import { type ErrorReply, type PortAccess, QuorateError } from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
 import { causeOf, ScriptError } from '../protocol/error-causes.ts'
 

@@ -1,15 +1,14 @@
 // Starts the commands of one connection, with the rights of its token (docs/internals/redis-port.md).
 import { type Cache, QuorateError } from '@quorate/client'
+import { CommandError, EMPTY_BUFFER, crossDatabase, type LimitName, limitOf } from '@quorate/redis-commands'
 import {
-  CommandError,
-  EMPTY_BUFFER,
-  crossDatabase,
   ErrorReply,
-  type LimitName,
-  limitOf,
+  type OpenMeter,
+  type PortAccess,
+  type RawClient,
+  slotOf,
   UnsupportedReply,
-} from '@quorate/redis-commands'
-import { type OpenMeter, type PortAccess, type RawClient, slotOf } from '@quorate/protocol'
+} from '@quorate/protocol'
 import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
 import type { SlotHistory } from '../cluster/slot-history.ts'

@@ -3,7 +3,7 @@
 // Only this file returns jobs to the pipeline. They start again if the leader has not come to them, and start again as programs if a native
 // operation could not serve one. If their shared program was refused, or aborted without effect, the first job of each connection starts
 // again alone. If the call has failed, they get its error.
-import type { ErrorReply } from '@quorate/redis-commands'
+import type { ErrorReply } from '@quorate/protocol'
 import { isAbortedWithoutEffect } from '../protocol/failure-of.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import type { Job, SendMode } from './job.ts'

@@ -3,20 +3,17 @@ import {
   acceptsCount,
   crossSlot,
   EMPTY_BUFFER,
-  ErrorReply,
   fullNameOf,
   isPinnedDatabase,
   keysIn,
   leftOutMessageOf,
   lowerCaseOf,
-  StatusReply,
   STRING_BYTES_MAX,
-  UnsupportedReply,
   valueTooLarge,
   wrongArgumentCount,
   wrongKeyLength,
 } from '@quorate/redis-commands'
-import { limits } from '@quorate/protocol'
+import { ErrorReply, limits, StatusReply, UnsupportedReply } from '@quorate/protocol'
 import { commonSlotOf, storedKeysOf } from '../cluster/slots.ts'
 import { clusterCommands } from '../commands/cluster.ts'
 import { configCommands } from '../commands/config.ts'

@@ -1,5 +1,6 @@
 // A command in its connection's pipeline, and the states that it passes through (docs/internals/redis-port.md, "The path of a command").
-import { type ErrorReply, isPinnedDatabase } from '@quorate/redis-commands'
+import type { ErrorReply } from '@quorate/protocol'
+import { isPinnedDatabase } from '@quorate/redis-commands'
 import type { ClientState, MultiQueue, PortRequest } from '../context.ts'
 import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import type { PortReply } from '../protocol/reply.ts'

@@ -1,7 +1,8 @@
 // Keeps a connection from running commands whose meaning an earlier refusal has changed, or that its client is going to send again
 // (docs/internals/redis-errors.md). The port cannot see where a pipeline ends, so any later command may
 // have been sent before the client saw the refusal.
-import { EMPTY_BUFFER, ErrorReply, keywordOf, lowerCaseOf, storedNumberAdvice } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
+import { EMPTY_BUFFER, keywordOf, lowerCaseOf, storedNumberAdvice } from '@quorate/redis-commands'
 import { isolated, isolatedFailure } from '../cluster/failure-detector.ts'
 import type { ClientState, PortCommand, PortRequest } from '../context.ts'
 import { internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'

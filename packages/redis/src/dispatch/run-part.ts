@@ -1,6 +1,6 @@
 // Runs the program of some jobs, and gives those that have run their replies.
 import assert from 'node:assert/strict'
-import { ErrorReply, type PublishedMessage } from '@quorate/redis-commands'
+import { ErrorReply, type PublishedMessage } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import type { PortProgramReply } from '../programs/decode-reply.ts'
 import type { PortProgram } from '../programs/prepare.ts'

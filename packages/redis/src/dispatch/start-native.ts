@@ -12,14 +12,14 @@ import {
   EMPTY_BUFFER,
   isPinnedDatabase,
   isUnderLockPrefix,
-  OK,
   storedKey,
-  ErrorReply,
 } from '@quorate/redis-commands'
 import {
   type CommandBody,
   compareBytes,
+  ErrorReply,
   limits,
+  OK,
   outcomeOfValue,
   type RawWrite,
   REFUSED,

@@ -1,6 +1,7 @@
 // Sends the commands and transactions of one key or slot as programs that run in their order (docs/internals/redis-port.md, "Calls").
 import assert from 'node:assert/strict'
-import { ErrorReply, isPinnedDatabase } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
+import { isPinnedDatabase } from '@quorate/redis-commands'
 import type { Context } from '../context.ts'
 import { runAllAtLeader } from '../programs/leader.ts'
 import { type PortProgram, type PreparedCommand, programOf } from '../programs/prepare.ts'

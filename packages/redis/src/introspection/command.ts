@@ -1,12 +1,11 @@
 // COMMAND. Cluster-mode libraries use it to find the keys of a command, so that they can route it to the right node.
+import { MapReply, type Reply } from '@quorate/protocol'
 import {
   acceptsCount,
   CommandError,
   EMPTY_BUFFER,
   keysIn,
   keywordOf,
-  MapReply,
-  type Reply,
   syntaxError,
   unsupported,
   wrongArgumentCount,

@@ -1,5 +1,6 @@
 // Describes the port's commands as COMMAND INFO of Redis does. Their definitions give the arity, the keys and most flags.
-import { commandsByCategory, type Reply, SetReply } from '@quorate/redis-commands'
+import { type Reply, SetReply } from '@quorate/protocol'
+import { commandsByCategory } from '@quorate/redis-commands'
 import type { PortCommand, Commands } from '../context.ts'
 import { subcommands } from '../protocol/subcommands.ts'
 import { type KeyPositions, keyPositionsOf, keySpecsOf, statusSet } from './key-specs.ts'

@@ -4,13 +4,16 @@
 // and deleted one by one, as are those of a token that may write only some keys. That takes time for each key, and sends each key
 // over the network twice.
 import { QuorateError } from '@quorate/client'
-import { bufferOf, isPinnedDatabase, OK, prefixOf, type Reply } from '@quorate/redis-commands'
+import { isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
 import {
+  bufferOf,
   flushAtOnce,
   type KeyRange,
+  OK,
   type PinnedDatabase,
   pinnedDatabases,
   type Program,
+  type Reply,
   resultsByKey,
   storeOfKey,
 } from '@quorate/protocol'

@@ -1,5 +1,6 @@
 // Retries an attempt that conflicted with other clients' writes.
-import { CommandError, ErrorReply } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
+import { CommandError } from '@quorate/redis-commands'
 
 const TIMEOUT_MS = 5_000
 

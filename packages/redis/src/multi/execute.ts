@@ -2,11 +2,9 @@
 //
 // WATCH of a missing key writes a hidden entry. Until the watch ends, DEL and EXPIRE of that key return 0, or 1 if the port had to repeat
 // them after a lost answer. They make EXEC return null unless own-removals.ts answers them, as does a flush, which deletes the entry.
+import { ErrorReply, NULL_ARRAY, OK } from '@quorate/protocol'
 import {
   CommandError,
-  ErrorReply,
-  NULL_ARRAY,
-  OK,
   repliesTooLarge,
   REPLY_BYTES_MAX,
   REPLY_VALUES_MAX,

@@ -1,6 +1,6 @@
 // Keeps a client's own DEL or EXPIRE of a missing key from aborting its transaction (decision 34). In Redis such a command changes
 // nothing. Here it would delete or touch the placeholder, so the port answers it from a read.
-import { ErrorReply } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
 import { storedKeysOf } from '../cluster/slots.ts'
 import type { ClientState, PortCommand, Context, PortRequest } from '../context.ts'
 import { nameOf, readUncounted } from '../keyspace/key-read.ts'

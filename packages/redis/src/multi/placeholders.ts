@@ -7,8 +7,7 @@
 // EXEC returns null whenever the placeholder has changed, although the key is still missing. That happens when the placeholder expires,
 // after a flush, after another client's DEL, GETDEL or EXPIRE of the key, and possibly when another client begins or ends its watch. The
 // client's own DEL has that effect only in a script, or if it also names other keys (own-removals.ts).
-import { OK } from '@quorate/redis-commands'
-import { AS_PLAIN, isPlaceholder, PLACEHOLDER_MARK, VACANT } from '@quorate/protocol'
+import { AS_PLAIN, isPlaceholder, OK, PLACEHOLDER_MARK, VACANT } from '@quorate/protocol'
 import { type KeyRead, nameOf, readUncounted } from '../keyspace/key-read.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import type { Store, Watched, WatchedKey } from '../state/store.ts'

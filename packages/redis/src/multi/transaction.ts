@@ -2,15 +2,8 @@
 //
 // The commands on keys become one program on one slot. Commands about the connection or the server, such as CLIENT SETNAME and TIME, run
 // after its commit. A script that reaches another slot only through an undeclared key fails alone.
-import {
-  CommandError,
-  type CommandSettings,
-  crossSlot,
-  isPinnedDatabase,
-  parseCopy,
-  prefixOf,
-} from '@quorate/redis-commands'
-import { slotOf } from '@quorate/protocol'
+import { CommandError, crossSlot, isPinnedDatabase, parseCopy, prefixOf } from '@quorate/redis-commands'
+import { type CommandSettings, slotOf } from '@quorate/protocol'
 import { storedKeysOf } from '../cluster/slots.ts'
 import type { ClientState, PortRequest } from '../context.ts'
 import { databaseAfter } from '../tracking/key-uses.ts'

@@ -1,8 +1,8 @@
 // Finds the clients of all nodes, for CLIENT LIST, KILL and UNBLOCK (docs/internals/redis-port.md, "One server").
 //
 // An admin's KILL reaches the clients of other tokens only if it names an ID, ADDR or USER. TYPE or LADDR alone ends only its own token's.
-import { CommandError, ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/redis-commands'
-import { limits, type PortAccess, tokenHash, topicKinds } from '@quorate/protocol'
+import { CommandError, shownDatabase } from '@quorate/redis-commands'
+import { ErrorReply, limits, NULL_ARRAY, type PortAccess, tokenHash, topicKinds } from '@quorate/protocol'
 import { TimeSlice } from '../state/time-slice.ts'
 import type { ClientQuery, ListedClient } from '../state/server-info.ts'
 import { IDS_PER_NODE, type Peers } from './peers.ts'

@@ -1,6 +1,6 @@
 // The requests that the ports of different nodes send each other (docs/internals/redis-port.md, "One server").
-import { bufferOf, EMPTY_BUFFER } from '@quorate/redis-commands'
-import type { PortLink } from '@quorate/protocol'
+import { EMPTY_BUFFER } from '@quorate/redis-commands'
+import { bufferOf, type PortLink } from '@quorate/protocol'
 
 /** The first byte of a request. A node gives an empty response to a number that it does not know, so releases may add numbers. */
 const requestTypes = {

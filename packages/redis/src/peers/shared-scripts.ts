@@ -6,8 +6,8 @@
 //
 // A node that misses a SCRIPT FLUSH keeps its scripts, and passes them on. Any token may load and flush scripts, because applications rely
 // on that, and a script runs with its caller's rights.
-import { ErrorReply, type Script, shaOf } from '@quorate/redis-commands'
-import type { ClusterMember } from '@quorate/protocol'
+import { type Script, shaOf } from '@quorate/redis-commands'
+import { type ClusterMember, ErrorReply } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { ScriptCache, ScriptRequest } from '../state/script-cache.ts'
 import type { Peers } from './peers.ts'

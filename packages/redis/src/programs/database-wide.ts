@@ -3,7 +3,8 @@
 // They become scripts, because a script can list the keys of its slot. Such a program is a large one: the shard's writes wait for it, and
 // it fails whole if the database has more keys than it may use. FLUSHDB needs the script only for a token that may not write all keys
 // (docs/internals/flush.md).
-import { areFlushOptions, ErrorReply, type Script, shaOf } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
+import { areFlushOptions, type Script, shaOf } from '@quorate/redis-commands'
 import type { Context, PortRequest } from '../context.ts'
 import { flushesAtOnce } from '../keyspace/flush.ts'
 import { listNames } from '../keyspace/list-names.ts'

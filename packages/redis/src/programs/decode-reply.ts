@@ -3,15 +3,16 @@
 // Leaders send errors as text, so this file also reads the limit of a refusal and the cause of an error, such as `notAllowed`. A script can
 // return any error, so its reply never gets a cause.
 import assert from 'node:assert/strict'
+import { type LimitName, limitOf } from '@quorate/redis-commands'
 import {
   decodeLimitError,
   decodeProgramReply,
   ErrorReply,
-  type LimitName,
-  limitOf,
+  pinnedDatabases,
   type ProgramReply,
-} from '@quorate/redis-commands'
-import { pinnedDatabases, type ProgramResult, type VersionRange } from '@quorate/protocol'
+  type ProgramResult,
+  type VersionRange,
+} from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
 import { ScriptError, withCause } from '../protocol/error-causes.ts'
 import { reportProgram } from '../state/command-work.ts'

@@ -1,15 +1,15 @@
 // Sends programs to their slot's leader, in a batch or as a large one (docs/internals/redis-port.md, "Routes").
 import assert from 'node:assert/strict'
+import { isPinnedDatabase, limitOf, programLimitError } from '@quorate/redis-commands'
 import {
   encodeProgram,
   type ErrorReply,
-  isPinnedDatabase,
-  limitOf,
+  largeProgramLimits,
+  type Program,
   type ProgramBody,
   programBytes,
-  programLimitError,
-} from '@quorate/redis-commands'
-import { largeProgramLimits, type Program, programLimits } from '@quorate/protocol'
+  programLimits,
+} from '@quorate/protocol'
 import type { ProgramEnd } from '../batch/bundles.ts'
 import type { Context } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'

@@ -1,6 +1,12 @@
 // The host of one run at the port. It answers from the reads that the port has made so far, and guesses that any other key is missing.
-import { bufferOf, type ProgramHost } from '@quorate/redis-commands'
-import { type ChannelMessage, deadlineSummaryAt, type ProgramEntry, slotOf } from '@quorate/protocol'
+import { type ProgramHost } from '@quorate/redis-commands'
+import {
+  bufferOf,
+  type ChannelMessage,
+  deadlineSummaryAt,
+  type ProgramEntry,
+  slotOf,
+} from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { Context } from '../context.ts'
 import { type KeyRead, type KeyReads, nameOf } from '../keyspace/key-read.ts'

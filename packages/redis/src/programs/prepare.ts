@@ -1,19 +1,21 @@
 // Turns the requests of a client into the commands of a program.
 import {
-  type CommandSettings,
   declaresNoWrites,
   EMPTY_BUFFER,
-  ErrorReply,
   isPinnedDatabase,
   noScript,
   parseKeyCount,
   prefixOf,
-  type ProgramBody,
-  type ProgramCommand,
   type Script,
   wrongKeyLength,
 } from '@quorate/redis-commands'
-import { exceedsKeyLimit } from '@quorate/protocol'
+import {
+  type CommandSettings,
+  ErrorReply,
+  exceedsKeyLimit,
+  type ProgramBody,
+  type ProgramCommand,
+} from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import { storedKeysOf } from '../cluster/slots.ts'
 import type { Context, PortRequest } from '../context.ts'

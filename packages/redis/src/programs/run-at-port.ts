@@ -3,8 +3,8 @@
 // A huge read of strings runs at the port. Unlike a program at a leader, it can meet conflicts and give up.
 //
 // A run guesses that unread keys are missing, reads them, and is repeated. A script without keys leaves for a leader at its first key.
-import { CommandError, type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/redis-commands'
-import { isCollectionKey, slotOf } from '@quorate/protocol'
+import { CommandError, type ProgramOutcome, ReplySize } from '@quorate/redis-commands'
+import { isCollectionKey, type ProgramReply, slotOf } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import {
   isConsistentSnapshot,

@@ -4,7 +4,8 @@
 // node asks its peers for a script, the connection starts no later command.
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
-import { CommandError, ErrorReply, isPinnedDatabase, type PublishedMessage } from '@quorate/redis-commands'
+import { ErrorReply, type PublishedMessage } from '@quorate/protocol'
+import { CommandError, isPinnedDatabase } from '@quorate/redis-commands'
 import { checkSlots } from '../cluster/slots.ts'
 import type { Context, PortRequest } from '../context.ts'
 import type { CommandReply } from '../protocol/reply.ts'

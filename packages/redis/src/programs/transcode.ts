@@ -7,8 +7,8 @@ import {
   type ProgramReply,
   type PublishedMessage,
   ReplyCursor,
-} from '@quorate/redis-commands'
-import type { VersionRange } from '@quorate/protocol'
+  type VersionRange,
+} from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
 import { ChunkWriter } from '../protocol/chunk-writer.ts'
 import { type CommandReply, encodeReply, type RespVersion, TranscodedReply } from '../protocol/reply.ts'

@@ -1,5 +1,6 @@
 // The causes of errors on which the port acts.
-import { crossSlot, ErrorReply } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
+import { crossSlot } from '@quorate/redis-commands'
 
 export type ErrorCause = 'notAllowed' | 'crossSlot'
 

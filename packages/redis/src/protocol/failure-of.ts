@@ -1,6 +1,7 @@
 // Converts failed operations into Redis error replies.
 import { QuorateError } from '@quorate/client'
-import { CommandError, ErrorReply } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
+import { CommandError } from '@quorate/redis-commands'
 import { causeOf, type ErrorCause, ErrorWithCause } from './error-causes.ts'
 import type { PortReply } from './reply.ts'
 

@@ -1,10 +1,12 @@
 // Encodes replies in the protocol version that each client has selected. RESP3 has more types, so a RESP2 client gets the closest
 // equivalent, as in Redis.
 import assert from 'node:assert/strict'
+import { STRING_BYTES_MAX } from '@quorate/redis-commands'
 import {
   BigNumberReply,
   DoubleReply,
   ErrorReply,
+  fillsItsBuffer,
   flatten,
   MapReply,
   NestedMapReply,
@@ -15,10 +17,8 @@ import {
   type Reply,
   SetReply,
   StatusReply,
-  STRING_BYTES_MAX,
   VerbatimReply,
-} from '@quorate/redis-commands'
-import { fillsItsBuffer } from '@quorate/protocol'
+} from '@quorate/protocol'
 import { BULK, CR, headerBytes, LF, writeHeader } from './header-line.ts'
 
 export type RespVersion = 2 | 3

@@ -1,7 +1,6 @@
 // Writes published messages to subscribers, between the replies to their commands, and bounds the memory of unread messages.
 import type { Socket } from 'node:net'
-import { bufferOf } from '@quorate/redis-commands'
-import type { ChannelMessage } from '@quorate/protocol'
+import { bufferOf, type ChannelMessage } from '@quorate/protocol'
 import { encodeReply, PushReply, type RespVersion } from '../protocol/reply.ts'
 import { unpooledBuffer } from '../protocol/unpooled.ts'
 import type { PortRuntime } from '../state/port-runtime.ts'

@@ -1,11 +1,11 @@
 // The pub/sub state of one connection: its handle on the node's pub/sub, and the queue of messages for its socket.
 import type { Socket } from 'node:net'
-import type { Reply } from '@quorate/redis-commands'
 import {
   type ChannelMessage,
   compareBytes,
   type PubSubClient,
   type PubSubListener,
+  type Reply,
   slotOf,
   type TopicKind,
   topicKinds,

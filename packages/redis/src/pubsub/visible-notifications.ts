@@ -1,7 +1,7 @@
 // Both ports have the databases 0 to 15, so `__keyspace@0__` carries the changes of two databases. This file decides which notifications a
 // connection sees (docs/internals/redis-port.md, "Two ports").
-import { bufferOf, isPinnedDatabase } from '@quorate/redis-commands'
-import { databaseOfKey } from '@quorate/protocol'
+import { isPinnedDatabase } from '@quorate/redis-commands'
+import { bufferOf, databaseOfKey } from '@quorate/protocol'
 
 /** The offset of the `@` in both `__keyspace@` and `__keyevent@`. */
 const NUMBER_AT = 10

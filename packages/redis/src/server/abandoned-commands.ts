@@ -14,8 +14,7 @@
 // After an election, a bundle skips abandoned programs. A call with the SETs or additions of several clients cannot skip one, so the
 // commands of the remaining clients start again, with a new deadline. If an attempt is open, the call goes on (../batch/shared-abort.ts).
 import type { Socket } from 'node:net'
-import { ErrorReply } from '@quorate/redis-commands'
-import { type AbortCheck, slotOf } from '@quorate/protocol'
+import { type AbortCheck, ErrorReply, slotOf } from '@quorate/protocol'
 import type { ClientState, PortRequest } from '../context.ts'
 import type { Abandonment, WaitingClient } from '../dispatch/abandonment.ts'
 import { validateRequest } from '../dispatch/execute-command.ts'

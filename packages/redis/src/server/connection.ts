@@ -1,7 +1,13 @@
 // One Redis client connection: reads commands and sends their replies in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
-import { type CommandSettings, ErrorReply, OK } from '@quorate/redis-commands'
-import { limits, type OpenFlow, SENT_BYTES_PER_US } from '@quorate/protocol'
+import {
+  type CommandSettings,
+  ErrorReply,
+  limits,
+  OK,
+  type OpenFlow,
+  SENT_BYTES_PER_US,
+} from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 import { type ClientState, newClient, type PortRequest } from '../context.ts'
 import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'

@@ -2,7 +2,7 @@
 //
 // A short script may send INCR and EXPIRE, and exit without reading the replies. Its commands run in their order, up to the first that may
 // take an element, because nobody would receive that element. No later command runs either, because it may rely on the one that is missing.
-import { ErrorReply } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
 import type { ClientState, PortRequest } from '../context.ts'
 import type { Job } from '../dispatch/job.ts'
 import type { Pipeline } from '../dispatch/pipeline.ts'

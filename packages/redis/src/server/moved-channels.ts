@@ -6,8 +6,7 @@
 // Clients are known only by host and name. If only some clients of one name have subscribed again, the others are made to reload, and a
 // client that started after the change can be mistaken for an older one. A subscription that begins here after the change stays until the
 // next change. If a client unsubscribes while it has both subscriptions, only the new node hears of it, and this node goes on sending.
-import { bufferOf } from '@quorate/redis-commands'
-import { slotOf } from '@quorate/protocol'
+import { bufferOf, slotOf } from '@quorate/protocol'
 import { GRACE_MS } from '../cluster/cluster-client.ts'
 import type { SlotHistory } from '../cluster/slot-history.ts'
 import { hasSlot } from '../cluster/topology.ts'

@@ -2,9 +2,10 @@
 //
 // The stored `standalone` changes no mapping of databases. It is only a gate: while it is false, the plain port refuses all commands,
 // because 0.11.0 kept that port's keys elsewhere, and a client would take them for missing.
-import { type CommandSettings, ErrorReply } from '@quorate/redis-commands'
 import {
+  type CommandSettings,
   defaultRedisSettings,
+  ErrorReply,
   type EvictionPolicy,
   evictionPolicyOf,
   type RedisSettings,

@@ -1,8 +1,7 @@
 // Listens for Redis clients.
 import type { AddressInfo, Server } from 'node:net'
 import { type Cache, QuorateError } from '@quorate/client'
-import type { CommandSettings } from '@quorate/redis-commands'
-import type { ClusterContact, PortAccess } from '@quorate/protocol'
+import type { ClusterContact, CommandSettings, PortAccess } from '@quorate/protocol'
 import { LISTEN_BACKLOG } from '@quorate/runtime'
 import { CHECK_MS } from '../cluster/failure-detector.ts'
 import { SlotHistory } from '../cluster/slot-history.ts'

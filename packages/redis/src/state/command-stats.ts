@@ -1,5 +1,6 @@
 // Counts the calls and errors of a port's commands, for INFO.
-import { ErrorReply, keywordOf } from '@quorate/redis-commands'
+import { ErrorReply } from '@quorate/protocol'
+import { keywordOf } from '@quorate/redis-commands'
 import { subcommands } from '../protocol/subcommands.ts'
 import type { PortReply } from '../protocol/reply.ts'
 

@@ -1,8 +1,8 @@
 // Caches the scripts that clients can call by SHA-1. As in Valkey, scripts from EVAL never evict scripts from SCRIPT LOAD, because a client
 // that has loaded a script may use EVALSHA inside MULTI, where it cannot retry after NOSCRIPT.
+import { ErrorReply } from '@quorate/protocol'
 import {
   CommandError,
-  ErrorReply,
   type EvalSpec,
   keywordOf,
   ProgramRunner,

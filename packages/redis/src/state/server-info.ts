@@ -1,6 +1,5 @@
 // Information about a Redis port and its node, for the introspection commands that tools send.
-import type { CommandSettings } from '@quorate/redis-commands'
-import type { EvictionPolicy, PortReadCounter, TopicKind, ShardMap } from '@quorate/protocol'
+import type { CommandSettings, EvictionPolicy, PortReadCounter, ShardMap, TopicKind } from '@quorate/protocol'
 import type { PortReply, RespVersion } from '../protocol/reply.ts'
 import type { CommandStats } from './command-stats.ts'
 import type { SlowLogView } from './slow-log.ts'

@@ -4,8 +4,14 @@
 //
 // The watch asks for keys without values, because the values of one transaction may not fit into a frame.
 import { QuorateError } from '@quorate/client'
-import { bufferOf } from '@quorate/redis-commands'
-import { compareBytes, isTagStateKey, type KeyWatch, type RawClient, startsWith } from '@quorate/protocol'
+import {
+  bufferOf,
+  compareBytes,
+  isTagStateKey,
+  type KeyWatch,
+  type RawClient,
+  startsWith,
+} from '@quorate/protocol'
 import type { ClientPool } from '../state/client-pool.ts'
 import type { ChangedKeys } from './changed-keys.ts'
 import { SeenChanges } from './seen-changes.ts'

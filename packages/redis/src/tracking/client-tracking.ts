@@ -1,13 +1,6 @@
 // The tracking state of one connection, and the subcommands of CLIENT that read and change it (docs/guide/client-tracking.md).
-import {
-  CommandError,
-  keywordOf,
-  MapReply,
-  OK,
-  type Reply,
-  SetReply,
-  syntaxError,
-} from '@quorate/redis-commands'
+import { MapReply, OK, type Reply, SetReply } from '@quorate/protocol'
+import { CommandError, keywordOf, syntaxError } from '@quorate/redis-commands'
 import type { PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { KnownClient, ListedTracking } from '../state/server-info.ts'

@@ -1,12 +1,6 @@
 // Lists the keys that a command or a transaction reads and writes.
-import {
-  CommandError,
-  type CommandSettings,
-  ErrorReply,
-  parseDatabase,
-  storedKey,
-} from '@quorate/redis-commands'
-import { limits } from '@quorate/protocol'
+import { CommandError, parseDatabase, storedKey } from '@quorate/redis-commands'
+import { type CommandSettings, ErrorReply, limits } from '@quorate/protocol'
 import type { PortReply } from '../protocol/reply.ts'
 
 /** The parts of a request that tracking looks at. */

@@ -1,6 +1,6 @@
 // The commands of one connection that have too many keys to track in one step. Their keys enter the table after the reply, in slices.
 // Until then, the feed notes every change, so that a key which has changed meanwhile is invalidated instead (docs/correctness.md, rule 45).
-import type { ErrorReply } from '@quorate/redis-commands'
+import type { ErrorReply } from '@quorate/protocol'
 import type { PortReply } from '../protocol/reply.ts'
 import type { Backlog, KeySteps } from './backlog.ts'
 import { ChangedKeys } from './changed-keys.ts'

@@ -12,8 +12,8 @@
 //   A NOLOOP client keeps what it writes, so an invalidation that has overtaken the reply of a write is repeated after that reply.
 // - The keys of a large command enter the table after its reply, in slices. Those that have changed meanwhile are invalidated instead.
 // - If the watch has a gap or an outage, all keys are invalidated. If the table is full, its oldest keys are.
-import { type CommandSettings, type ErrorReply, shownDatabase } from '@quorate/redis-commands'
-import { KeyMap, KeySet, type VersionRange } from '@quorate/protocol'
+import { shownDatabase } from '@quorate/redis-commands'
+import { type CommandSettings, type ErrorReply, KeyMap, KeySet, type VersionRange } from '@quorate/protocol'
 import { causeOf } from '../protocol/error-causes.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import { Backlog, type KeySteps } from './backlog.ts'

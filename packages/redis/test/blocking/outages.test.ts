@@ -1,6 +1,5 @@
 // A pop that is in flight when its shard loses the majority (docs/correctness.md, rule 32).
-import { NULL_ARRAY } from '@quorate/redis-commands'
-import type { RawClient } from '@quorate/protocol'
+import { NULL_ARRAY, type RawClient } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { TIMEOUT_MS } from '../support/fake-port.ts'
 import { startNodes } from '../support/node-ports.ts'

@@ -1,6 +1,5 @@
 // Clients in cluster mode are told little of the slots, the same by all nodes, and as seldom something new as possible.
-import { defaultCommandSettings } from '@quorate/redis-commands'
-import type { ShardMap } from '@quorate/protocol'
+import { defaultCommandSettings, type ShardMap } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { clusterCommands } from '../../src/commands/cluster.ts'

@@ -1,7 +1,7 @@
 // SLOWLOG, INFO and the ranking of clients count a command's own work. Every call here also waits for a second.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { decodeProgram, programLimitError } from '@quorate/redis-commands'
-import { type Program, QuorateError } from '@quorate/protocol'
+import { programLimitError } from '@quorate/redis-commands'
+import { decodeProgram, type Program, QuorateError } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { replied, scriptedPort, tooLarge } from '../support/scripted-port.ts'
 

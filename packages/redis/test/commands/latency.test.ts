@@ -1,5 +1,5 @@
 // The replies of LATENCY that a default Redis does not give. suite/answers/connection.txt has the others.
-import { MapReply } from '@quorate/redis-commands'
+import { MapReply } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { modelClient } from '../support/model-client.ts'
 import { ModelStore } from '../support/model-store.ts'

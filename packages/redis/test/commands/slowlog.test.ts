@@ -1,7 +1,6 @@
 // SLOWLOG, with a leader that reports the work of its programs.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { decodeProgram, NULL_ARRAY } from '@quorate/redis-commands'
-import type { Program } from '@quorate/protocol'
+import { decodeProgram, NULL_ARRAY, type Program } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
 import { encodeReply } from '../../src/protocol/reply.ts'

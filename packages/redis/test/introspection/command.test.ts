@@ -2,7 +2,7 @@
 // RECORD_REDIS_PORT set to its port. That needs redis-cli.
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { MapReply, SetReply, StatusReply } from '@quorate/redis-commands'
+import { MapReply, SetReply, StatusReply } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import type { Context } from '../../src/context.ts'
 import { commands, requestOf } from '../../src/dispatch/execute-command.ts'

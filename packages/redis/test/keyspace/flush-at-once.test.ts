@@ -1,7 +1,13 @@
 // The flush of a one-slot database as one log entry, on real nodes, beside each feature that it must agree with (docs/internals/flush.md).
 import { connect } from '@quorate/client'
-import { flushAtOnce, keyspaceEvents, pinnedDatabases } from '@quorate/protocol'
-import { decodeProgramReply, encodeProgram, OK } from '@quorate/redis-commands'
+import {
+  decodeProgramReply,
+  encodeProgram,
+  flushAtOnce,
+  keyspaceEvents,
+  OK,
+  pinnedDatabases,
+} from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { NodeOptions } from '../../../node/src/index.ts'

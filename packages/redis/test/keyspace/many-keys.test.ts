@@ -1,6 +1,5 @@
 // Commands with many keys leave turns of the event loop to other work (docs/correctness.md, rule 20).
-import { defaultCommandSettings, OK } from '@quorate/redis-commands'
-import type { Program } from '@quorate/protocol'
+import { defaultCommandSettings, OK, type Program } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import type { Context } from '../../src/context.ts'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'

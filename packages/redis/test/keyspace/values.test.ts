@@ -1,8 +1,8 @@
 // Values that texts are kept as, and the keys that a pattern means.
 import * as fc from 'fast-check'
 import { resolveCodec } from '@quorate/client'
-import { markBuffers } from '@quorate/protocol'
-import { bufferOf, decodeStored, redisStringOf, storedValueOf, toRedisString } from '@quorate/redis-commands'
+import { bufferOf, markBuffers } from '@quorate/protocol'
+import { decodeStored, redisStringOf, storedValueOf, toRedisString } from '@quorate/redis-commands'
 import { expect, it } from 'vitest'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 import { matcherOf } from '../../src/keyspace/glob.ts'

@@ -1,7 +1,7 @@
 // When the port sends a program again as a large one, and when it must not.
 import { QuorateError } from '@quorate/client'
-import { decodeProgram, OK, programLimitError } from '@quorate/redis-commands'
-import type { Program, ProgramResult } from '@quorate/protocol'
+import { programLimitError } from '@quorate/redis-commands'
+import { decodeProgram, OK, type Program, type ProgramResult } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import type { Store } from '../../src/state/store.ts'
 import { ModelStore } from '../support/model-store.ts'

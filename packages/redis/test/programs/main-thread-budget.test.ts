@@ -1,6 +1,6 @@
 // A call runs on the leader's main thread up to the budget, and otherwise in the worker, where it cannot delay the heartbeats.
-import { encodeProgramReply, type ErrorReply, limitError, mainThreadBudget } from '@quorate/redis-commands'
-import { programLimits, type RawClient } from '@quorate/protocol'
+import { limitError, mainThreadBudget } from '@quorate/redis-commands'
+import { encodeProgramReply, type ErrorReply, programLimits, type RawClient } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
 

@@ -1,6 +1,5 @@
 // When the port tries a polling command as a read-only program.
-import { ErrorReply } from '@quorate/redis-commands'
-import type { Program } from '@quorate/protocol'
+import { ErrorReply, type Program } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { replied, scriptedPort } from '../support/scripted-port.ts'
 

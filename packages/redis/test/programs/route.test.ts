@@ -1,6 +1,6 @@
 // The table of routes (docs/internals/redis-port.md, "Routes").
-import { defaultCommandSettings, limitNames } from '@quorate/redis-commands'
-import { limits, programLimits } from '@quorate/protocol'
+import { limitNames } from '@quorate/redis-commands'
+import { defaultCommandSettings, limits, programLimits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
 import { type PortProgram, prepareCommand, programOf } from '../../src/programs/prepare.ts'

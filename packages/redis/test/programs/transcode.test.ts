@@ -2,6 +2,7 @@
 import {
   BigNumberReply,
   DoubleReply,
+  encodeProgramReply,
   ErrorReply,
   MapReply,
   NestedMapReply,
@@ -11,10 +12,9 @@ import {
   type Reply,
   SetReply,
   VerbatimReply,
-} from '@quorate/redis-commands'
+} from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
-import { encodeProgramReply } from '../../../redis-commands/src/program/program-reply.ts'
 import { TimeSlice } from '../../src/state/time-slice.ts'
 import { type ProgramReplies, transcodeProgramReply } from '../../src/programs/transcode.ts'
 import { encodeInParts, encodeReply, type RespVersion } from '../../src/protocol/reply.ts'

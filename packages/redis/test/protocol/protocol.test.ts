@@ -1,6 +1,6 @@
 // Commands are read as Redis clients meant them, however they are cut on their way, and the decoders of these clients read the answers.
 import * as fc from 'fast-check'
-import { DoubleReply, ErrorReply, MapReply, OK, type Reply } from '@quorate/redis-commands'
+import { DoubleReply, ErrorReply, MapReply, OK, type Reply } from '@quorate/protocol'
 import { Command } from 'ioredis'
 import { Decoder, RESP_TYPES } from 'ioredis/built/resp/decoder.js'
 import { describe, expect, it } from 'vitest'

@@ -1,6 +1,6 @@
 // Large commands and replies share bounded memory, and a client that stalls cannot keep it.
-import { OK, programLimitError } from '@quorate/redis-commands'
-import type { Program, ProgramResult } from '@quorate/protocol'
+import { programLimitError } from '@quorate/redis-commands'
+import { OK, type Program, type ProgramResult } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { commandOf, replied, scriptedPort, settle, tooLarge } from '../support/scripted-port.ts'
 

@@ -1,6 +1,6 @@
 // The statistics behind INFO.
 import type { Socket } from 'node:net'
-import { ErrorReply, OK } from '@quorate/redis-commands'
+import { ErrorReply, OK } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import type { RespConnection } from '../../src/server/connection.ts'
 import { PortCounters } from '../../src/server/port-counters.ts'

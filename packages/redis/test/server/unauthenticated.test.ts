@@ -1,7 +1,7 @@
 // A client that has not said who it is.
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { defaultCommandSettings } from '@quorate/redis-commands'
+import { defaultCommandSettings } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { RespConnection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { CommandStats } from '../../src/state/command-stats.ts'

@@ -1,6 +1,12 @@
 // Completes a mock that answers single programs, so that the port can send it batches.
-import { decodeProgram, decodeProgramReply } from '@quorate/redis-commands'
-import { decodeBundle, encodeBundleReply, type ProgramResult, type RawClient } from '@quorate/protocol'
+import {
+  decodeBundle,
+  decodeProgram,
+  decodeProgramReply,
+  encodeBundleReply,
+  type ProgramResult,
+  type RawClient,
+} from '@quorate/protocol'
 
 type RunProgram = RawClient['runProgram']
 

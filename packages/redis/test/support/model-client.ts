@@ -1,5 +1,5 @@
 // Sends commands to the port's command table without a socket, and shows the replies as plain values.
-import { ErrorReply, NULL_ARRAY, StatusReply } from '@quorate/redis-commands'
+import { ErrorReply, NULL_ARRAY, StatusReply } from '@quorate/protocol'
 import { createRealTimers } from '@quorate/runtime'
 import { type BatchClient, Batcher } from '../../src/batch/batcher.ts'
 import { type Context, newClient } from '../../src/context.ts'

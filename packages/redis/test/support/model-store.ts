@@ -6,19 +6,20 @@ import {
   type OperationOptions,
   QuorateError,
 } from '@quorate/client'
-import { decodeStored, encodeLimitError, programLimitError, ProgramRunner } from '@quorate/redis-commands'
+import { decodeStored, programLimitError, ProgramRunner } from '@quorate/redis-commands'
 import {
   type DatabaseCount,
   databaseOfKey,
+  encodeLimitError,
   isDataKind,
   keyKindOf,
-  type ListedPage,
   type KeyRange,
+  type ListedPage,
   type Program,
   type ProgramResult,
+  requireAllKeys,
   slotOf,
   type Value,
-  requireAllKeys,
 } from '@quorate/protocol'
 import { hasSlot } from '../../src/cluster/topology.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'

@@ -1,6 +1,6 @@
 // Native clients beside a plain Redis port, on real nodes in virtual time.
 import { connect, type ConnectOptions } from '@quorate/client'
-import { defaultCommandSettings } from '@quorate/redis-commands'
+import { defaultCommandSettings } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import type { NodeOptions } from '../../../node/src/index.ts'
 import { clientAddress } from '../../../node/test/support/machine.ts'

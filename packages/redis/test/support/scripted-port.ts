@@ -6,12 +6,13 @@ import type { Cache } from '@quorate/client'
 import {
   defaultCommandSettings,
   encodeLimitError,
+  encodeProgramReply,
   type ErrorReply,
+  type ProgramResult,
+  type RawClient,
   type Reply,
-} from '@quorate/redis-commands'
-import type { ProgramResult, RawClient } from '@quorate/protocol'
+} from '@quorate/protocol'
 import { expect, onTestFinished } from 'vitest'
-import { encodeProgramReply } from '../../../redis-commands/src/program/program-reply.ts'
 import type { Store } from '../../src/state/store.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'

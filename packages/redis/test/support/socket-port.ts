@@ -2,10 +2,14 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import type { Cache } from '@quorate/client'
-import { decodeProgram } from '@quorate/redis-commands'
-import { type Program, type ProgramResult, QuorateError } from '@quorate/protocol'
+import {
+  decodeProgram,
+  encodeProgramReply,
+  type Program,
+  type ProgramResult,
+  QuorateError,
+} from '@quorate/protocol'
 import { expect, onTestFinished } from 'vitest'
-import { encodeProgramReply } from '../../../redis-commands/src/program/program-reply.ts'
 import { MemoryHost } from '../../../redis-commands/test/memory-host.ts'
 import { openRedisServer, type RedisServerOptions } from '../../src/server/server.ts'
 import { mockLeader } from './mock-leader.ts'

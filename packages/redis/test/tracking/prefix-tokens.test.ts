@@ -1,5 +1,5 @@
 // Tracking covers every key that a token with prefixes may read (docs/internals/redis-port.md, "Client tracking").
-import { defaultCommandSettings } from '@quorate/redis-commands'
+import { defaultCommandSettings } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { startTrackingNodes } from '../support/tracking-ports.ts'
 

@@ -1,5 +1,6 @@
 // What the key browser needs to know of the stores: the cache, which is database 0, and the other Redis databases.
 import {
+  DATABASES,
   evictionPolicyOf,
   FILL_LEASE_PREFIX,
   isTagStateKey,
@@ -10,7 +11,6 @@ import {
   startsWith,
   withoutDatabase,
 } from '@quorate/protocol'
-import { DATABASES } from '@quorate/redis-commands'
 
 /** The cache, the databases of the plain port, and those of the cluster port, which are the slowest to search and the least used. */
 export const SEARCH_ORDER: readonly number[] = Array.from(

@@ -1,7 +1,10 @@
 // Reads one page of a Redis collection, with a read-only program at its shard's leader.
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
+import type { MemberPage } from '@quorate/dashboard'
 import {
+  type CollectionHeader,
+  type CollectionType,
   decodeProgramReply,
   DoubleReply,
   encodeProgram,
@@ -10,13 +13,8 @@ import {
   PairsReply,
   type ProgramCommand,
   type ProgramReply,
-  type Reply,
-} from '@quorate/redis-commands'
-import type { MemberPage } from '@quorate/dashboard'
-import {
-  type CollectionHeader,
-  type CollectionType,
   type RawClient,
+  type Reply,
   storeOfKey,
   withoutDatabase,
 } from '@quorate/protocol'

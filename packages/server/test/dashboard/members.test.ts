@@ -1,6 +1,5 @@
 // The dashboard reads the members of a collection, however large they are.
-import { decodeProgram, encodeProgramReply } from '@quorate/redis-commands'
-import type { Program, ProgramResult } from '@quorate/protocol'
+import { decodeProgram, encodeProgramReply, type Program, type ProgramResult } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { readMembers } from '../../src/dashboard/members.ts'
 

@@ -1,11 +1,13 @@
 // The fuzz target for the bodies of programs and bundles. A leader gets them from the network, without the checks of the Redis port.
 import assert from 'node:assert/strict'
 import { connect } from '@quorate/client'
-import { decodeProgramReply, encodeProgram, keyCommands } from '@quorate/redis-commands'
+import { keyCommands } from '@quorate/redis-commands'
 import {
   type BundledProgram,
   decodeBundleReply,
+  decodeProgramReply,
   encodeBundle,
+  encodeProgram,
   IN_ALL_STORES,
   programLimits,
   type ProgramResult,

@@ -2,7 +2,7 @@
 //
 // Some commands are malformed. The rounds cover pipelines, MULTI, scripts, RESP2, RESP3, prefix tokens, both ports, all databases, and the stored bytes
 // of HyperLogLogs.
-import { DATABASES } from '@quorate/redis-commands'
+import { DATABASES } from '@quorate/protocol'
 import { compareRounds } from '../redis-comparison/compare-rounds.ts'
 import { requireReferenceRedis } from '../redis-comparison/reference-redis.ts'
 import { checkRun } from '../command-line/check-run.ts'

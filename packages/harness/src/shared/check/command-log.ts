@@ -8,13 +8,15 @@ import {
   type Command,
   decodeBundle,
   decodeBundleReply,
+  decodeProgram,
   decodeSections,
   META_GROUP,
   PARTS_MARK,
   type ProgramResult,
+  ReplyCursor,
   slotOf,
 } from '@quorate/protocol'
-import { decodeProgram, prefixOf, redisStringOf, ReplyCursor } from '@quorate/redis-commands'
+import { prefixOf, redisStringOf } from '@quorate/redis-commands'
 import { type AppliedEntry, isServed } from '@quorate/state-machine'
 import { ReferenceShard } from './reference-shard.ts'
 

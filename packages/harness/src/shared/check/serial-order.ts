@@ -2,8 +2,7 @@
 //
 // A command carries no name. A reply to a write therefore needs a run of the same words between its call and its return, which explains no
 // other reply. A read may not be in the log, so any state in that time may explain it.
-import { isCollectionKey } from '@quorate/protocol'
-import type { Reply } from '@quorate/redis-commands'
+import { isCollectionKey, type Reply } from '@quorate/protocol'
 import type { KeyEvent, LoggedCall, SlotEntry, Words } from './command-log.ts'
 import { type RespVersion, shownIn, type SingleCommands } from './single-commands.ts'
 

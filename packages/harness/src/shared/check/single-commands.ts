@@ -1,6 +1,5 @@
 // Runs Redis commands one at a time over entries in memory, and shows their replies as a connection would get them.
 import assert from 'node:assert/strict'
-import type { ProgramEntry } from '@quorate/protocol'
 import {
   decodeProgramReply,
   defaultCommandSettings,
@@ -8,16 +7,15 @@ import {
   encodeProgram,
   ErrorReply,
   flatten,
-  isPinnedDatabase,
   MapReply,
   NULL_ARRAY,
   PairsReply,
-  type ProgramHost,
-  ProgramRunner,
+  type ProgramEntry,
   type Reply,
   SetReply,
   StatusReply,
-} from '@quorate/redis-commands'
+} from '@quorate/protocol'
+import { isPinnedDatabase, type ProgramHost, ProgramRunner } from '@quorate/redis-commands'
 import { SeededRandom } from '../seeded-random.ts'
 import { textOf, type Words } from './command-log.ts'
 

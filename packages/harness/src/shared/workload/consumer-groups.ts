@@ -2,7 +2,7 @@
 //
 // The consumers read new and pending entries, claim them, and acknowledge most. No confirmed entry may be lost, a delivered entry must
 // stay pending until its XACK, and no acknowledged entry may be delivered again.
-import { MapReply, type Reply } from '@quorate/redis-commands'
+import { MapReply, type Reply } from '@quorate/protocol'
 import { checkGroup, type Delivery } from '../check/consumer-groups.ts'
 import type { Violation } from '../check/violation.ts'
 import { checkLeaks } from './hidden-rows.ts'

@@ -1,19 +1,17 @@
 // Sends Redis commands as programs through the batches of the Redis port, and records them in the history.
+import { prefixOf } from '@quorate/redis-commands'
 import {
   decodeProgramReply,
   defaultCommandSettings,
   encodeProgram,
   ErrorReply,
   MapReply,
-  prefixOf,
-  type Reply,
-} from '@quorate/redis-commands'
-import {
   type Program,
   type ProgramResult,
   QuorateError,
   type RawClient,
   REFUSED,
+  type Reply,
   slotOf,
 } from '@quorate/protocol'
 import { batcherOf, cacheOf } from './cache-of.ts'

@@ -1,6 +1,6 @@
 // The flags of the simulator's command line.
 import { parseArgs } from 'node:util'
-import { DATABASES } from '@quorate/redis-commands'
+import { DATABASES } from '@quorate/protocol'
 import { inUnit, parseSwitch } from '../../shared/command-line/flags.ts'
 import { swarmFaults } from '../../shared/nemesis/faults.ts'
 import type { CommonSeedOptions, SeedJob } from './seed-job.ts'

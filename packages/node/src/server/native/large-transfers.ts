@@ -3,12 +3,13 @@
 // The node's `largeProgramBytes` bounds both directions. A body that does not fit beside the unanswered ones is refused at its first
 // fragment, as `node_requests`. If the unsent replies of the connection or the node are at the bound, a read-only program is refused as
 // `slow_client`, and the client has to repeat a writing program to get its stored reply.
-import { encodeLimitError, limitError } from '@quorate/redis-commands'
+import { limitError } from '@quorate/redis-commands'
 import {
   BadFrameError,
   type ClientReply,
   type ClientRequest,
   decodeClientFrame,
+  encodeLimitError,
   encodeServerFrame,
   FragmentReceiver,
   FragmentSender,

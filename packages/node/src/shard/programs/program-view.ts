@@ -1,7 +1,6 @@
 // The shard as one run of a program sees it. The view records the keys that the run used, and the rows that it had to guess.
 import assert from 'node:assert/strict'
 import {
-  encodeLimitError,
   type LargeProgramHost,
   type Lookups,
   NO_LOOKUPS,
@@ -13,9 +12,10 @@ import {
 import {
   asKeyMap,
   type ChannelMessage,
-  limits,
+  encodeLimitError,
   isCollectionKey,
   type LargeProgramLimits,
+  limits,
   type ProgramEntry,
   programLimits,
   type ProgramResult,

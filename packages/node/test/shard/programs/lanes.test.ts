@@ -1,12 +1,6 @@
 // Lanes of real Redis commands in a batch, against a real state machine (docs/internals/programs.md, "Lanes").
-import { slotOf } from '@quorate/protocol'
-import {
-  decodeProgramReply,
-  encodeProgram,
-  ErrorReply,
-  ProgramRunner,
-  storedKey,
-} from '@quorate/redis-commands'
+import { decodeProgramReply, encodeProgram, ErrorReply, slotOf } from '@quorate/protocol'
+import { ProgramRunner, storedKey } from '@quorate/redis-commands'
 import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Draft } from '../../../../redis-commands/src/draft.ts'

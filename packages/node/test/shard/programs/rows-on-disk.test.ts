@@ -1,6 +1,6 @@
 // Real commands and scripts in a batch whose rows must be fetched (docs/internals/programs.md, "Rows on disk").
-import { decodeProgramReply, encodeProgram, ProgramRunner } from '@quorate/redis-commands'
-import { programLimits, valueLength } from '@quorate/protocol'
+import { ProgramRunner } from '@quorate/redis-commands'
+import { decodeProgramReply, encodeProgram, programLimits, valueLength } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'

@@ -1,6 +1,6 @@
 // How often the worker repeats the costly part of a command while it fetches the command's rows.
-import { encodeProgram, ProgramRunner } from '@quorate/redis-commands'
-import { largeProgramLimits } from '@quorate/protocol'
+import { ProgramRunner } from '@quorate/redis-commands'
+import { encodeProgram, largeProgramLimits } from '@quorate/protocol'
 import { afterEach, expect, it, vi } from 'vitest'
 import { bytes, MemoryHost } from '../../../../redis-commands/test/memory-host.ts'
 import { packRows } from '../../../src/shard/programs/large/packed-rows.ts'

@@ -1,6 +1,5 @@
 // The large batches of several shards take their turns one by one, and heartbeats leave in between (rule 20).
-import { encodeProgram } from '@quorate/redis-commands'
-import { limits } from '@quorate/protocol'
+import { encodeProgram, limits } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { bytes, MemoryHost } from '../../../../redis-commands/test/memory-host.ts'

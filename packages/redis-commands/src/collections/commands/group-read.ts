@@ -1,9 +1,9 @@
 // XREADGROUP. With BLOCK it tries once here, and the Redis port does the waiting.
 //
 // Outside a script, `XREADGROUP` stops at a full reply, as `XREAD` does. With `COUNT`, both go on as a large program first.
+import { NestedMapReply, NULL_ARRAY, type Reply } from '@quorate/protocol'
 import type { KeyCommands } from '../../command.ts'
 import { CommandError, wrongType } from '../../errors.ts'
-import { NestedMapReply, NULL_ARRAY, type Reply } from '../../reply.ts'
 import { type Handler, reading } from '../command.ts'
 import type { Group } from '../groups/group.ts'
 import { progressAfter } from '../groups/lag.ts'

@@ -1,9 +1,9 @@
 // The commands of hashes.
+import { MapReply, OK, PairsReply } from '@quorate/protocol'
 import { notInteger, parseLong } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
 import { CommandError } from '../../errors.ts'
 import { addIntegers, formatDecimal, parseDecimal } from '../../arithmetic.ts'
-import { MapReply, OK, PairsReply } from '../../reply.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import { RedisHash } from '../hash.ts'
 import type { CollectionHost } from '../host.ts'

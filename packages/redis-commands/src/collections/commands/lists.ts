@@ -1,7 +1,7 @@
 // The commands of lists. A blocking command tries once here; the Redis port does the waiting.
+import { NULL_ARRAY, OK } from '@quorate/protocol'
 import { syntaxError } from '../../arguments.ts'
 import { countedKeys, type KeyCommands } from '../../command.ts'
-import { NULL_ARRAY, OK } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'

@@ -1,7 +1,7 @@
 // Replies with a long range of members, without an object for each. It encodes an ascending range of short members straight from its pages.
+import type { PackedReply } from '@quorate/protocol'
 import { heightOf, type ItemCursor, UNREADABLE_PAGE } from '../../formats/page.ts'
 import { COPIED_BYTES_MAX, ReplyPacker } from '../../formats/reply-packer.ts'
-import type { PackedReply } from '../../reply.ts'
 import type { Collection } from '../collection.ts'
 import type { Dictionary } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'

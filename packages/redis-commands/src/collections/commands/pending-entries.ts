@@ -2,9 +2,9 @@
 //
 // `XAUTOCLAIM` looks up each pending entry that it examines in the stream. Outside a script, it returns its cursor after ten times `COUNT`
 // entries, 3,000 entries or about 16 MiB of them, whichever comes first. These limits never stop it before `COUNT` entries.
+import { NULL_ARRAY, type Reply } from '@quorate/protocol'
 import { keywordOf, parseLong, syntaxError } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
-import { NULL_ARRAY, type Reply } from '../../reply.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import { Group } from '../groups/group.ts'
 import type { PendingEntry } from '../groups/layout.ts'

@@ -1,8 +1,7 @@
 // HSCAN, SSCAN and ZSCAN.
-import { Glob } from '@quorate/protocol'
+import { Glob, type Reply } from '@quorate/protocol'
 import { keywordOf, syntaxError } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
-import type { Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import { type Handler, reading } from '../command.ts'
 import { Dictionary } from '../dictionary.ts'

@@ -1,6 +1,6 @@
 // Helpers shared by the sorted set commands.
+import { DoubleReply, PairsReply, type Reply } from '@quorate/protocol'
 import type { EventName } from '../../event-names.ts'
-import { DoubleReply, PairsReply, type Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import type { CollectionHost } from '../host.ts'
 import { formatScore } from '../score.ts'

@@ -1,8 +1,8 @@
 // The commands of sets.
+import { SetReply } from '@quorate/protocol'
 import { syntaxError, parseLong } from '../../arguments.ts'
 import { countedKeys, type KeyCommands } from '../../command.ts'
 import type { EventName } from '../../event-names.ts'
-import { SetReply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import { Dictionary, distinct, type OnAdded } from '../dictionary.ts'

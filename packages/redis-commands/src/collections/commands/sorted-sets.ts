@@ -1,7 +1,7 @@
 // The commands that add, find and pop members of a sorted set. A blocking command tries once here; the Redis port does the waiting.
+import { NULL_ARRAY } from '@quorate/protocol'
 import { keywordOf, syntaxError } from '../../arguments.ts'
 import { countedKeys, type KeyCommands } from '../../command.ts'
-import { NULL_ARRAY } from '../../reply.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'

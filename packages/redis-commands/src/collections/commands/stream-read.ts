@@ -1,6 +1,5 @@
 // XREAD. With BLOCK it tries once here, and the Redis port does the waiting.
-import { programLimits } from '@quorate/protocol'
-import { NestedMapReply, NULL_ARRAY } from '../../reply.ts'
+import { NestedMapReply, NULL_ARRAY, programLimits } from '@quorate/protocol'
 import type { Handler } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { Stream, type StreamEntry } from '../stream.ts'

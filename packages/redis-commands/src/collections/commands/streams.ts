@@ -1,8 +1,8 @@
 // The commands of streams.
+import { NULL_ARRAY, OK } from '@quorate/protocol'
 import { notInteger, syntaxError, parseLong } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
 import { wallTimeOf } from '../../host.ts'
-import { NULL_ARRAY, OK } from '../../reply.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import { formatId, ID_MAX, Stream, type StreamId } from '../stream.ts'
 import { readGroup } from './group-read.ts'

@@ -1,8 +1,8 @@
 // XGROUP, which creates and deletes consumer groups and their consumers.
+import { OK } from '@quorate/protocol'
 import { keywordOf, parseInt64 } from '../../arguments.ts'
 import type { KeyCommand } from '../../command.ts'
 import { helpOf } from '../../help.ts'
-import { OK } from '../../reply.ts'
 import { type Handler, writing } from '../command.ts'
 import { Group } from '../groups/group.ts'
 import type { CollectionHost } from '../host.ts'

@@ -1,11 +1,11 @@
 // XINFO, which describes a stream, its consumer groups and their consumers.
 //
 // A consumer has one time where Redis has two, because an empty read writes nothing. `idle` and `inactive` are therefore equal.
+import { MapReply, type Reply } from '@quorate/protocol'
 import { keywordOf } from '../../arguments.ts'
 import type { KeyCommand } from '../../command.ts'
 import { helpOf } from '../../help.ts'
 import { wallTimeOf } from '../../host.ts'
-import { MapReply, type Reply } from '../../reply.ts'
 import { type Handler, reading } from '../command.ts'
 import { Group } from '../groups/group.ts'
 import { lagOf } from '../groups/lag.ts'

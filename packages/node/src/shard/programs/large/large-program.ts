@@ -6,9 +6,10 @@
 // encoded log entry. The leader admits the reply and the growth, and proposes the entry, followed by all that it held. Each replica applies
 // the entry in parts, and the leader answers. If the reply has no room, the program gives up the worker, and starts again later.
 import assert from 'node:assert/strict'
-import { encodeLimitError, limitError, NO_LOOKUPS, type ProgramEvents } from '@quorate/redis-commands'
+import { limitError, NO_LOOKUPS, type ProgramEvents } from '@quorate/redis-commands'
 import {
   type Answer,
+  encodeLimitError,
   encodeSection,
   limits,
   type ProgramAttempt,

@@ -3,7 +3,6 @@
 //
 // Rights, subscribers and the keys of `KEYS` and `SCAN` are guessed like rows, and a wrong guess repeats the run.
 import {
-  encodeProgramReply,
   limitError,
   NO_LOOKUPS,
   type ProgramLimit,
@@ -12,6 +11,7 @@ import {
 } from '@quorate/redis-commands'
 import {
   decodeStoredReplyRequest,
+  encodeProgramReply,
   encodeStoredReplyRequest,
   isCollectionKey,
   isPinnedDatabaseSlot,

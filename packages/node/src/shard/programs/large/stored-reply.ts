@@ -1,17 +1,14 @@
 // Keeps a reply that is too large for a session in rows of the program's slot (docs/internals/programs.md, "Replies"). The rows are
 // the pages of a collection without a head, so they move with the slot, and the collector frees them when their owner record's time is up.
-import {
-  encodeProgramReply,
-  ErrorReply,
-  type ProgramHost,
-  type ProgramOutcome,
-} from '@quorate/redis-commands'
+import { type ProgramHost, type ProgramOutcome } from '@quorate/redis-commands'
 import {
   COLLECTION_ID_BYTES,
   compareBytes,
   decodeOwnerRecord,
   type Effect,
   encodeOwnerRecord,
+  encodeProgramReply,
+  ErrorReply,
   isPinnedDatabaseSlot,
   limits,
   ownerKey,

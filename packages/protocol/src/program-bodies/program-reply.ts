@@ -1,8 +1,7 @@
 // The reply to a program, and its encoding.
-import { ByteWriter, type ChannelMessage } from '@quorate/protocol'
-import { wrongType } from '../errors.ts'
-import { tags } from '../formats/reply-tags.ts'
-import { decodeLimitError, encodeLimitError } from '../limit-errors.ts'
+import { ByteWriter } from '../bytes/byte-writer.ts'
+import type { ChannelMessage } from '../pubsub/bus-message.ts'
+import { replyTags as tags } from './reply-tags.ts'
 import {
   BigNumberReply,
   DoubleReply,
@@ -20,7 +19,7 @@ import {
   StatusReply,
   UnsupportedReply,
   VerbatimReply,
-} from '../reply.ts'
+} from './reply.ts'
 import { FORMAT, ProgramReader, readBytes, readList, writeBytes, writeList } from './fields.ts'
 
 export interface PublishedMessage {
@@ -45,17 +44,31 @@ export type ProgramReply =
   /** The transaction, or else the first command, exceeds a limit. A large program may be able to run it. */
   | { readonly type: 'tooLarge'; readonly error: ErrorReply }
 
-/** Returns true if a blocked client must go on waiting. As in Redis, a key of another type does not end its wait. */
-export const isEmptyReply = (reply: unknown): boolean =>
-  reply === 0 || reply === NULL_ARRAY || (reply instanceof ErrorReply && reply.text === wrongType.text)
+/** The client's own refusal does not say which limit the program exceeded, nor does a result that 0.4.0 has stored. */
+const unnamedLimit = new ErrorReply(
+  'ERR the command, script or transaction sends, reads, changes or returns too much at once; use smaller ranges or batches; nothing was done',
+)
+
+/** Encodes the error that accompanies `tooLarge`. */
+export const encodeLimitError = ({ text }: ErrorReply): Uint8Array => Buffer.from(text, 'latin1')
+
+export const decodeLimitError = (bytes: Uint8Array): ErrorReply =>
+  bytes.length === 0 ? unnamedLimit : new ErrorReply(Buffer.from(bytes).toString('latin1'))
 
 // Only append to this table, because sessions store the numbers.
-export const types = ['ran', 'failed', 'otherSlot', 'watchFailed', 'scriptMissing', 'tooLarge'] as const
+export const programReplyTypes = [
+  'ran',
+  'failed',
+  'otherSlot',
+  'watchFailed',
+  'scriptMissing',
+  'tooLarge',
+] as const
 
 export function encodeProgramReply(reply: ProgramReply): Uint8Array {
   const writer = new ByteWriter(0)
   writer.u8(FORMAT, 'format')
-  writer.u8(types.indexOf(reply.type), 'type')
+  writer.u8(programReplyTypes.indexOf(reply.type), 'type')
   if (reply.type === 'ran') {
     writeList(writer, reply.replies, writeReply)
     writeList(writer, reply.messages, writeMessage)
@@ -71,7 +84,7 @@ export function encodeProgramReply(reply: ProgramReply): Uint8Array {
  */
 export function decodeProgramReply(bytes: Uint8Array): ProgramReply {
   const reader = new ProgramReader(bytes)
-  const type = types[reader.u8()] ?? reader.fail('unknown type of reply')
+  const type = programReplyTypes[reader.u8()] ?? reader.fail('unknown type of reply')
   if (type === 'ran')
     return { type, replies: readList(reader, readReply), messages: readList(reader, readMessage) }
   if (type === 'failed') return { type, error: new ErrorReply(readText(reader)) }

@@ -1,6 +1,8 @@
 // The fields from which the encodings of programs and their replies are built. Bytes and lists begin with their length as a u32.
-import { ByteReader, type ByteWriter, ON_HEAP_BYTES_MAX } from '@quorate/protocol'
-import { viewOf } from '../formats/byte-ranges.ts'
+import { ON_HEAP_BYTES_MAX } from '../bytes/allocate.ts'
+import { bufferView } from '../bytes/buffer-view.ts'
+import { ByteReader } from '../bytes/byte-reader.ts'
+import type { ByteWriter } from '../bytes/byte-writer.ts'
 
 /**
  * The encoding's version. Changing it requires a new feature level, because the port and the leader may run different releases, and
@@ -24,7 +26,7 @@ export class ProgramReader extends ByteReader {
   /** Returns a view. */
   buffer(): Buffer {
     const length = this.u32()
-    return viewOf(this.#memory, this.#start + this.skip(length), length)
+    return bufferView(this.#memory, this.#start + this.skip(length), length)
   }
 }
 

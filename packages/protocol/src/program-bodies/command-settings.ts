@@ -8,3 +8,6 @@ export interface CommandSettings {
 }
 
 export const defaultCommandSettings: CommandSettings = { isCluster: true, lockPrefixes: null }
+
+/** The number of stored databases: sixteen for each port. */
+export const DATABASES = 32

@@ -1,8 +1,8 @@
 // Reads an encoded program reply one value at a time, for a reply that is too long to decode in one step.
-import { tags } from '../formats/reply-tags.ts'
-import type { Reply } from '../reply.ts'
+import { replyTags as tags } from './reply-tags.ts'
+import type { Reply } from './reply.ts'
 import { ProgramReader, readList } from './fields.ts'
-import { type PublishedMessage, readMessage, readReply, types } from './program-reply.ts'
+import { type PublishedMessage, readMessage, readReply, programReplyTypes } from './program-reply.ts'
 
 export type AggregateKind = 'array' | 'set' | 'map' | 'nestedMap' | 'pairs'
 
@@ -20,7 +20,7 @@ export class ReplyCursor {
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes
     this.#reader = new ProgramReader(bytes)
-    this.replyCount = types[this.#reader.u8()] === 'ran' ? this.#reader.u32() : null
+    this.replyCount = programReplyTypes[this.#reader.u8()] === 'ran' ? this.#reader.u32() : null
   }
 
   /** Returns the kind of the next value without consuming it. Only `value` reads the kind `other`. */

@@ -1,5 +1,5 @@
 // The first byte of each value in an encoded reply. Only append to this table, because sessions store the numbers.
-export const tags = {
+export const replyTags = {
   null: 0,
   nullArray: 1,
   ok: 2,

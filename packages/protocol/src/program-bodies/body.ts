@@ -1,7 +1,6 @@
 // The body of a program, and its encoding.
-import { ByteWriter } from '@quorate/protocol'
-import { DATABASES } from '../databases.ts'
-import { type CommandSettings, defaultCommandSettings } from '../settings.ts'
+import { ByteWriter } from '../bytes/byte-writer.ts'
+import { type CommandSettings, DATABASES, defaultCommandSettings } from './command-settings.ts'
 import { FORMAT, ProgramReader, readBytes, readList, writeBytes, writeList } from './fields.ts'
 
 export interface ProgramCommand {
@@ -34,9 +33,6 @@ export interface ProgramBody {
   readonly settings?: CommandSettings
 }
 
-/** Decoding this many bytes of a body counts as a microsecond of work. */
-export const BODY_BYTES_PER_WORK = 128
-
 const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_PLAIN_PORT, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
 const IS_UNCOUNTED = 32
 /** This flag is the top bit of the seed. */
@@ -49,6 +45,7 @@ const HAS_MAIN_THREAD_BUDGET = 2 ** 31
 export function encodeProgram(
   body: ProgramBody,
   hasMainThreadBudget: boolean = body.hasMainThreadBudget === true,
+  writer: ByteWriter = new ByteWriter(0),
 ): Uint8Array {
   const {
     commands,
@@ -61,7 +58,6 @@ export function encodeProgram(
     seed = 0,
     settings: { isCluster, lockPrefixes } = defaultCommandSettings,
   } = body
-  const writer = new ByteWriter(0)
   writer.u8(FORMAT, 'format')
   writer.u8(
     (isTransaction ? IS_TRANSACTION : 0) |
@@ -82,6 +78,16 @@ export function encodeProgram(
   if (lockPrefixes !== null) writeList(writer, lockPrefixes, writeBytes)
   return writer.finish()
 }
+
+/** Writes the body in place, which spares a large value a second copy. */
+export const encodeLargeProgram = (body: ProgramBody): Uint8Array =>
+  encodeProgram(body, false, new ByteWriter(programBytes(body), 'sized'))
+
+/** Returns a command of a native client. Its keys are stored keys, so it runs in database 0, which has no prefix. */
+export const nativeCommand = (words: readonly (string | Buffer)[]): ProgramCommand => ({
+  database: 0,
+  argv: words.map((word) => (typeof word === 'string' ? Buffer.from(word) : word)),
+})
 
 /** Returns the length of the encoding without making it. */
 export function programBytes({

@@ -2,6 +2,20 @@
 export type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from './api/admin.ts'
 export type { Cache, Client, RedisDatabase } from './api/cache.ts'
 export type { ClientEvents, Health, Listener, NodeReport, ShardHealth, TopologyView } from './api/cluster.ts'
+export type {
+  CollectionOf,
+  CollectionOptions,
+  Collections,
+  Hash,
+  InTransaction,
+  List,
+  MemberWithScore,
+  RankOptions,
+  ScoreRangeOptions,
+  SortedSet,
+  StringSet,
+  ValueCollectionOptions,
+} from './api/collections.ts'
 export { type Duration, durationMs } from './api/duration.ts'
 export type {
   GetOrSetOptions,
@@ -47,7 +61,7 @@ export { FOR_ADAPTER } from './api/for-adapter.ts'
 export { isWriteRefused } from './calls/failures.ts'
 export { connect } from './connect/connect.ts'
 export { recountRead, uncounted } from './observe/recount.ts'
-export type { CallTrace, CommandTrace, RetryTrace } from './observe/traces.ts'
+export type { CallTrace, CollectionMethod, CommandTrace, RetryTrace } from './observe/traces.ts'
 export type { PemSource, TlsOptions } from '@quorate/runtime'
 export type { ClientRuntime } from './runtime.ts'
 export type { StoredClass, StoredClasses, TypedArrayClass } from './values/classes.ts'

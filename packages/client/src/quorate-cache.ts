@@ -17,7 +17,7 @@ import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 import { distinctEntries, distinctKeys } from './api/lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
 import { namedError, nameInPlace, tryCall, withNamedRejection } from './api/named-error.ts'
-import { checkOptions, checkSettings } from './api/option-rules.ts'
+import { type CheckedCall, checkOptions, checkSettings } from './api/option-rules.ts'
 import {
   type CloseOptions,
   type DelOptions,
@@ -44,6 +44,7 @@ import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from '
 import { decodePolicyOf, keyspaceOptionsOf, type QuorateCacheOptions } from './cache-options.ts'
 import { clear } from './clear-keys.ts'
 import { unlessClosing } from './closing.ts'
+import { CollectionCache } from './collection-cache.ts'
 import { DatabaseOperations } from './database/database-operations.ts'
 import { Databases } from './database/databases.ts'
 import { writeMany } from './dispatch/run-many.ts'
@@ -59,7 +60,7 @@ import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
 import type { CallTrace } from './observe/traces.ts'
 import { reserveForAdapter } from './adapter-reservation.ts'
-import { countingCalls, RawCache } from './raw-cache.ts'
+import { countingCalls } from './raw-cache.ts'
 import { ReadThrough } from './read-through.ts'
 import { RemovalCalls } from './removal-calls.ts'
 import { scanValues } from './scan-values.ts'
@@ -70,7 +71,7 @@ import type { TransactionFunction } from './api/transaction.ts'
 import { ConflictGuard } from './compound/conflict-guard.ts'
 import { UpdateCalls } from './update-calls.ts'
 
-export class QuorateCache extends RawCache implements Client {
+export class QuorateCache extends CollectionCache implements Client {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -115,7 +116,7 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   #call<T>(
-    method: TracedMethod,
+    method: TracedMethod & CheckedCall,
     key: Key | undefined,
     options: unknown,
     start: (trace?: CallTrace) => Promise<T>,
@@ -124,7 +125,7 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   #compoundCall<T>(
-    method: TracedMethod,
+    method: TracedMethod & CheckedCall,
     key: Key | undefined,
     options: unknown,
     start: () => Promise<T>,

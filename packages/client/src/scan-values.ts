@@ -5,7 +5,10 @@ import {
   namesWholeCache,
   READ_AHEAD,
   type ReadAheadOption,
+  slotOfPrefix,
+  startsWith,
 } from '@quorate/protocol'
+import { argumentInvalid } from './api/argument-invalid.ts'
 import type { Duration } from './api/duration.ts'
 import { keyText, prefixBytes } from './api/key.ts'
 import { namedError } from './api/named-error.ts'
@@ -39,6 +42,8 @@ export function scanValues(
   let isFirst = true
   return scanEntries({
     prefix: bytes,
+    after: checkedBound(options.after, 'after', bytes),
+    before: checkedBound(options.before, 'before', bytes),
     limit: checkedLimit(options.limit),
     slots: checkedSlots(options.slots),
     readAhead: options[READ_AHEAD],
@@ -82,4 +87,26 @@ export function scanValues(
       }
     },
   })
+}
+
+function checkedBound(
+  bound: Key | undefined,
+  name: 'after' | 'before',
+  prefix: Uint8Array,
+): Uint8Array | undefined {
+  // A cursor that has passed through JSON is null for the first page.
+  if (bound === undefined || bound === null) return undefined
+  if (slotOfPrefix(prefix) === null)
+    throw argumentInvalid(
+      `scan takes ${name} only for a prefix whose keys are in one slot, because slots have no common order`,
+      "scan a database, as in cache.database(0).scan('order:'), or put a hash tag into the prefix, as in '{ada}order:'",
+    )
+  const bytes = prefixBytes(bound)
+  // A part of a key, such as an id, would silently select everything or nothing.
+  if (!startsWith(bytes, prefix))
+    throw argumentInvalid(
+      `${name} must begin with the prefix of the scan`,
+      'pass a whole key, as the scan returns it',
+    )
+  return bytes
 }

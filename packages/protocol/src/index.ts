@@ -324,7 +324,7 @@ export {
 export {
   BASE_LEVEL,
   BUS_LOSS_LEVEL,
-  FIELD_EXPIRY_LEVEL,
+  NATIVE_COLLECTIONS_LEVEL,
   REDIS_7_4_LEVEL,
   clusterLevelFromFeatures,
   directoryFormatOf,
@@ -401,6 +401,9 @@ export * from './program-bodies/command-settings.ts'
 export * from './program-bodies/reply.ts'
 export * from './program-bodies/reply-cursor.ts'
 export * from './program-bodies/reply-tags.ts'
+export * from './program-bodies/transaction-commands.ts'
+export * from './command/change-rules.ts'
+export * from './values/element-formats.ts'
 export {
   decodeLimitError,
   decodeProgramReply,

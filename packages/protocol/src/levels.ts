@@ -13,10 +13,13 @@ export const LEVEL_MIN: number = 16
 /** The level of a peer that reads the bus messages about late and lost messages. They are never stored, so the cluster need not have it. */
 export const BUS_LOSS_LEVEL: number = 17
 
-/** The level from which every leader serves the commands and options of Redis 7.4, so that the Redis port may report that version. */
+/**
+ * The level from which every leader serves the commands and options of Redis 7.4, and so hashes whose fields have deadlines. A follower does
+ * not look for those, because any client can store such bytes.
+ */
 export const REDIS_7_4_LEVEL: number = 17
-/** The level of hashes whose fields have deadlines. A follower does not look for them, because any client can store such bytes. */
-export const FIELD_EXPIRY_LEVEL: number = 17
+/** The level from which every leader serves the internal commands of the native client's collections. They add nothing to logs. */
+export const NATIVE_COLLECTIONS_LEVEL: number = 17
 
 // The next levels are those of stored data. A follower looks for them in what it is sent, and raises its directory's format first.
 

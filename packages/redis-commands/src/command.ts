@@ -20,7 +20,7 @@ export interface CommandContext {
     | 'waits'
     | 'collectionBytesMax'
     | 'isReadOnly'
-    | 'lacksFieldExpiry'
+    | 'level'
     | 'sawExpiry'
     | 'large'
   >

@@ -1,11 +1,12 @@
 // What a program needs from the place where it runs: a shard's leader, or the Redis port.
-import type {
-  ChannelMessage,
-  Effect,
-  EntryClass,
-  LargeProgramLimits,
-  ProgramEntry,
-  ScannedKey,
+import {
+  type ChannelMessage,
+  type Effect,
+  type EntryClass,
+  type LargeProgramLimits,
+  LEVEL,
+  type ProgramEntry,
+  type ScannedKey,
 } from '@quorate/protocol'
 import type { EventName } from './event-names.ts'
 import type { ListedAccess } from './listed-access.ts'
@@ -22,8 +23,8 @@ export interface ProgramHost {
   readonly slot: number
   /** If true, every write fails. */
   readonly isReadOnly: boolean
-  /** True until the cluster has `FIELD_EXPIRY_LEVEL`. */
-  readonly lacksFieldExpiry?: boolean
+  /** The feature level that the cluster is known to have. Default: that of this release. */
+  readonly level?: number
   /** An evictable collection may not grow beyond this size. */
   readonly collectionBytesMax: number
   /** The size at which a collection's page splits. Reading a collection never depends on it. */
@@ -52,6 +53,9 @@ export interface ProgramHost {
   /** Set for a large program, which runs in a thread of its own. */
   readonly large?: LargeProgramHost | null
 }
+
+export const hasLevel = ({ level = LEVEL }: Pick<ProgramHost, 'level'>, needed: number): boolean =>
+  level >= needed
 
 /** Converts a time on the log clock, by default the time of the run, to the wall clock. */
 export const wallTimeOf = (

@@ -1,5 +1,5 @@
 // Lists the commands, and calls one.
-import type { Reply } from '@quorate/protocol'
+import { NATIVE_COLLECTIONS_LEVEL, type Reply } from '@quorate/protocol'
 import { EMPTY_BUFFER } from './arguments.ts'
 import { groupPollCommands } from './collections/commands/group-read.ts'
 import { collectionCommands } from './collections/table.ts'
@@ -18,7 +18,10 @@ import { bitCountCommands } from './strings/bit-counts.ts'
 import { bitFieldCommands } from './strings/bit-fields.ts'
 import { bitCommands } from './strings/bits.ts'
 import { counterCommands } from './strings/counters.ts'
-import { nativeValueCommands } from './strings/native-values.ts'
+import { nativeValueCommands } from './native/large-values.ts'
+import { popValueCommands } from './native/pop-value.ts'
+import { nativeTransactionCommands } from './native/transactions.ts'
+import { requiringLevel } from './requiring-level.ts'
 import { stringCommands } from './strings/strings.ts'
 import { lowerCaseOf } from './words.ts'
 
@@ -48,6 +51,11 @@ export const commandsInPrograms: ReadonlyMap<string, CountedCommand> = withLooku
   ...keyCommands,
   ...keylessCommands,
   ...nativeValueCommands,
+  ...requiringLevel(
+    { ...nativeTransactionCommands, ...popValueCommands },
+    NATIVE_COLLECTIONS_LEVEL,
+    'this call',
+  ),
   ...groupPollCommands,
   ...flushCommands,
 })

@@ -47,7 +47,6 @@ export function storedValueOf(text: Buffer): Value {
   return { type: 'bytes', bytes }
 }
 
-/** Wraps the bytes in a Buffer without copying them. */
 /** Returns the string of a value that needs no decoding, and null for any other. The result may be a view, so do not modify it. */
 export function plainStringOf(value: Value): Buffer | null {
   if (value.type === 'integer') return Buffer.from(String(value.integer), 'latin1')

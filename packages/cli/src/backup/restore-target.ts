@@ -13,7 +13,7 @@ import {
   type CopiedEntry,
   encodeOwnerRecord,
   encodeValue,
-  FIELD_EXPIRY_LEVEL,
+  REDIS_7_4_LEVEL,
   limits,
   ownerKey,
   PINNED_DATABASE_FRACTION,
@@ -114,7 +114,7 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
 }
 
 async function checkFieldExpiry({ cache, call }: TargetDeps): Promise<void> {
-  if (featureLevelsOf(listNodes(await cache.status(call))).current < FIELD_EXPIRY_LEVEL)
+  if (featureLevelsOf(listNodes(await cache.status(call))).current < REDIS_7_4_LEVEL)
     throw new HintedError(
       'the backup has hashes whose fields expire, which this cluster does not support yet: nothing was restored',
       'upgrade all nodes, and run: quorate finalize-upgrade',

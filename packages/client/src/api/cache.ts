@@ -2,6 +2,7 @@
 import type { ShardMap } from '@quorate/protocol'
 import type { Admin } from './admin.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './cluster.ts'
+import type { Collections } from './collections.ts'
 import type { Counting } from './counting.ts'
 import type { Duration } from './duration.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './get-or-set-options.ts'
@@ -43,7 +44,7 @@ declare global {
  * rejects with a `QuorateError`. If its `outcome` is `not-done`, the operation never takes effect; if it is `unknown`, the operation may
  * have happened (docs/guide/consistency.md, "Outcomes"). A failed read is always `not-done`.
  */
-export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
+export interface Cache extends AsyncDisposable, Collections, Counting, Locking, Tagging {
   /** Administers the cluster: drains and removes nodes, sets the number of copies, and manages tokens. */
   readonly admin: Admin
   /** Resolves with the value, or undefined on a miss. */
@@ -132,7 +133,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   /**
    * Iterates over the entries whose keys begin with `prefix`, by default all: `for await (const { key, value } of cache.scan('user:'))`.
    * The client reads pages, and each page is linearizable. An entry that does not change during the scan appears exactly once; an entry
-   * that changes appears once or not at all (docs/guide/consistency.md, "Scans"). Keys with the same hash tag appear in byte order, others
+   * that changes appears once or not at all (docs/guide/consistency.md, "Scans"). Keys with the same hash tag or database appear in byte order, others
    * in no particular order. The entries of the Redis databases are left out: use `database(n).scan()`.
    * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws the errors of a read, and `KEY_INVALID` for a
    * key that is not UTF-8.

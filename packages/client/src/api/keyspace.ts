@@ -3,6 +3,7 @@ import type { StoredClasses } from '../values/classes.ts'
 import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
+import type { Collections } from './collections.ts'
 import type { Counting } from './counting.ts'
 import type { Duration } from './duration.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './get-or-set-options.ts'
@@ -52,7 +53,7 @@ export interface KeyspaceOptions<Time extends Duration = number> {
   readonly frozen?: boolean | undefined
   /**
    * Tags for all entries of the keyspace, so that invalidating one of them clears it. Untagged entries are then misses, and `update`,
-   * `incr` and `transact` cannot write values. A `transaction` refuses the keyspace.
+   * `incr` and `transact` cannot write values. Collections and `transaction` refuse the keyspace.
    */
   readonly tags?: readonly string[] | undefined
   /** A key prefix that holds a separate set of tags. The keyspace's prefix is not added to it. Default: the client's setting. */
@@ -65,7 +66,7 @@ export interface KeyspaceOptions<Time extends Duration = number> {
 }
 
 /** The operations of {@link Cache} under a key prefix, for values of one type. The type is not checked at run time. */
-export interface Keyspace<Value> extends Counting, Locking, Tagging {
+export interface Keyspace<Value> extends Collections<Value>, Counting, Locking, Tagging {
   /** The prefix that is added to every key. */
   readonly prefix: string
   /** Resolves with the value, or undefined on a miss. */

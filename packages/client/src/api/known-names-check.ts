@@ -2,6 +2,7 @@
 // because the modules of those types use the lists.
 import type { Admin, ApplyOptions, SettledOptions } from './admin.ts'
 import type { ClientEvents } from './cluster.ts'
+import type { ScoreRangeOptions, ValueCollectionOptions } from './collections.ts'
 import type { GetOrSetOptions } from './get-or-set-options.ts'
 import type { KeyspaceOptions } from './keyspace.ts'
 import type {
@@ -9,6 +10,7 @@ import type {
   CONNECT_OPTION_NAMES,
   EVENT_NAMES,
   KEYSPACE_OPTION_NAMES,
+  RANGE_OPTION_NAMES,
 } from './known-names.ts'
 import type { LimitOptions } from './limit.ts'
 import type { LockOptions } from './lock.ts'
@@ -45,10 +47,12 @@ type CallOptions =
   | LockOptions
   | Parameters<Admin['removeNode']>[1]
   | ScanOptions
+  | ScoreRangeOptions
   | SetManyOptions
   | SetOptions
   | SettledOptions
   | UpdateOptions
+  | ValueCollectionOptions
   | WatchOptions
   | WatchTarget
 
@@ -59,7 +63,7 @@ type Difference<List extends readonly string[], Union> =
 type MustBeEmpty<Names extends never> = Names
 
 export type Mismatches = [
-  MustBeEmpty<Difference<typeof CALL_OPTION_NAMES, CallOptions>>,
+  MustBeEmpty<Difference<[...typeof CALL_OPTION_NAMES, ...typeof RANGE_OPTION_NAMES], CallOptions>>,
   MustBeEmpty<Difference<typeof CONNECT_OPTION_NAMES, ConnectOptions>>,
   MustBeEmpty<Difference<typeof KEYSPACE_OPTION_NAMES, KeyspaceOptions>>,
   MustBeEmpty<Difference<typeof EVENT_NAMES, ClientEvents>>,

@@ -59,19 +59,25 @@ export type CheckedCall =
   | 'getMany'
   | 'getOrSet'
   | 'has'
+  | 'hash'
   | 'health'
   | 'incr'
   | 'invalidate'
   | 'invalidateAll'
   | 'lead'
   | 'limit'
+  | 'list'
   | 'lock'
   | 'moment'
   | 'persist'
   | 'scan'
   | 'set'
   | 'setMany'
+  | 'sortedSet'
+  | `sortedSet.${'range' | 'rangeByScore' | 'rank'}`
   | 'status'
+  | 'stringSet'
+  | 'this call of a collection'
   | 'touch'
   | 'transact'
   | 'transaction'
@@ -132,13 +138,49 @@ const INQUIRY = rule([...OPERATION, ...READING, ...OF_WRITES])
 const REDATING = rule([...ON_ENTRY, ...CONDITIONS], { advice: KEEPS })
 const CLEAR = rule(REMOVAL, { advice: [[['tags'], 'to end the entries of some tags, use invalidate']] })
 const CHANGE_WITHOUT_VALUE = rule([...CHANGE, ...STORING])
+const OPENING = {
+  takesTtl: true,
+  advice: [
+    [OPERATION, 'pass it to each call'],
+    [['evict'], 'to keep a collection from being evicted, put it into a database'],
+    [['codec'], 'members are strings'],
+  ],
+} as const
+const OF_STRINGS = rule(READING, OPENING)
+const OF_VALUES = rule([...READING, 'codec'], OPENING)
+
+const onCollection = (...own: CallOption[]): OptionRule =>
+  rule([...OPERATION, ...READING, ...own], {
+    advice: [
+      [['ttl', 'codec'], "pass it where you open the collection, as in cache.list(key, { ttl: '1h' })"],
+      [CONDITIONS, 'read and write in a transaction'],
+      [
+        ['reverse'],
+        'only rank and the ranges of a sortedSet take it; negative indexes count from the end of a list',
+      ],
+      [['after', 'before', 'limit'], 'use range, or rangeByScore of a sortedSet'],
+    ],
+    usage: 'to pass several elements, use addMany, pushMany, setMany or getMany',
+  })
 
 const optionRules: Readonly<Record<CheckedCall, OptionRule>> = {
   get: GET,
   getEntry: GET,
   has: GET,
   getMany: rule([...ON_ENTRY, ...OF_WRITES, 'onUnreadable'], { usage: GET_USAGE }),
-  scan: rule([...OPERATION, ...ON_RANGE, 'limit', 'slots']),
+  scan: rule([...OPERATION, ...ON_RANGE, 'limit', 'slots', 'after', 'before'], {
+    advice: [
+      [['reverse'], 'a scan goes only forwards; keep what you read backwards in a list or a sortedSet'],
+    ],
+  }),
+  sortedSet: OF_STRINGS,
+  stringSet: OF_STRINGS,
+  list: OF_VALUES,
+  hash: OF_VALUES,
+  'this call of a collection': onCollection(),
+  'sortedSet.rank': onCollection('reverse'),
+  'sortedSet.range': onCollection('reverse'),
+  'sortedSet.rangeByScore': onCollection('reverse', 'limit'),
   watch: rule([...ON_RANGE, 'signal', 'observer', 'current', 'cursor', 'renewals'], {
     advice: [
       [['timeout'], 'to end a watch after some time, pass signal: AbortSignal.timeout(ms)'],
@@ -277,7 +319,7 @@ function refusalOfField(given: Fields, name: string, call: CheckedCall): Quorate
   const { accepted, advice } = optionRules[call]
   const own = name === 'maxAge' && !accepted.has('ttl') ? undefined : foreignNames.get(name)
   if (own === undefined) {
-    if (CALL_OPTIONS.has(name))
+    if (CALL_OPTIONS.has(name) || advice.has(name))
       return argumentInvalid(`${call} cannot obey the option "${name}"`, advice.get(name) ?? placeOf(name))
     warnOfIgnoredOption(given, name)
     return null

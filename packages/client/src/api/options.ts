@@ -152,8 +152,8 @@ export interface GetManyOptions<Time extends Duration = number> extends ReadOpti
 
 /** A completed operation and its position in the key's history (docs/internals/sessions.md, "Version"). */
 export interface OperationEvent {
-  /** The kind of operation. A scan has one event per page. */
-  readonly op: 'get' | 'scan' | CommandBody['op']
+  /** The kind of operation. A scan has one event per page. `collection` is a call on one, or a step of a transaction that uses one. */
+  readonly op: 'get' | 'scan' | 'collection' | CommandBody['op']
   /** The key. For a scan it is the prefix, and for a transaction the first key. */
   readonly key: Uint8Array
   /** For an operation of a database: its number. `key` is then the key in that database. */
@@ -214,6 +214,13 @@ export interface ScanOptions<Time extends Duration = number>
   extends OperationOptions<Time>, UnreadableOption {
   /** The maximum number of entries. Default: all. */
   readonly limit?: number | undefined
+  /**
+   * Begins after this key, such as the last one of the previous page. Like `before`, it must begin with the prefix, and all keys with that
+   * prefix must be in one slot: the prefix has a hash tag, or the scan is in a database.
+   */
+  readonly after?: Key | undefined
+  /** Ends before this key. */
+  readonly before?: Key | undefined
   /** The first and last slot to scan, from 0 to 16,383, so that several processes can share a scan. Default: all slots. */
   readonly slots?: readonly [first: number, last: number] | undefined
 }

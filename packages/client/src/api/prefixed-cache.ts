@@ -11,6 +11,14 @@ import {
 } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
+import type {
+  CollectionOptions,
+  Hash,
+  List,
+  SortedSet,
+  StringSet,
+  ValueCollectionOptions,
+} from './collections.ts'
 import { type CallRunner, type CommandRunner, CountingCache } from './counting.ts'
 import type { Duration } from './duration.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './get-or-set-options.ts'
@@ -239,8 +247,9 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     const limit = checkedLimit(options?.limit)
     // Request one extra entry, because the scan may return a key equal to the keyspace's prefix. That key is outside the keyspace and is
     // skipped.
+    const bounded = this.#withPrefixedBounds(options)
     const more = this.#withUnprefixedKeys(
-      limit < Number.MAX_SAFE_INTEGER ? { ...options, limit: limit + 1 } : options,
+      limit < Number.MAX_SAFE_INTEGER ? { ...bounded, limit: limit + 1 } : bounded,
     )
     return isBytes(prefix)
       ? unprefixed(
@@ -249,6 +258,22 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
           limit,
         )
       : unprefixed(this.#cache.scan<Value>(this.#stored + prefix, more), this.#stored.length, limit)
+  }
+
+  sortedSet(key: Key, options?: CollectionOptions<Duration>): SortedSet {
+    return this.#cache.sortedSet(this.#key(key), this.#withTtl(options ?? {}, 'sortedSet'))
+  }
+
+  list<Element>(key: Key, options?: ValueCollectionOptions<Duration>): List<Element> {
+    return this.#cache.list(this.#key(key), this.#withTtl(options ?? {}, 'list'))
+  }
+
+  hash<Element>(key: Key, options?: ValueCollectionOptions<Duration>): Hash<Element> {
+    return this.#cache.hash(this.#key(key), this.#withTtl(options ?? {}, 'hash'))
+  }
+
+  stringSet(key: Key, options?: CollectionOptions<Duration>): StringSet {
+    return this.#cache.stringSet(this.#key(key), this.#withTtl(options ?? {}, 'stringSet'))
   }
 
   // The keyspace's `ttl` is for entries, and does not apply to locks.
@@ -287,6 +312,14 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     if (this.#ttl === undefined || options?.ttl !== undefined || refusalOf(options, call) !== null)
       return options
     return { ...options, ttl: this.#ttl }
+  }
+
+  #withPrefixedBounds(options: ScanOptions<Duration>): ScanOptions<Duration> {
+    if (options?.after === undefined && options?.before === undefined) return options
+    // Unlike a key, a bound may be empty. The cache refuses one of another type.
+    const prefixed = (bound: Key | undefined): Key | undefined =>
+      isBytes(bound) ? this.#prependPrefix(bound) : typeof bound === 'string' ? this.#stored + bound : bound
+    return { ...options, after: prefixed(options.after), before: prefixed(options.before) }
   }
 
   /** Wraps `onUnreadable` so that it receives keys without the prefix. */

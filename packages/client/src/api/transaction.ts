@@ -1,4 +1,5 @@
 // The public types of `transaction`.
+import type { Hash, InTransaction, List, SortedSet, StringSet } from './collections.ts'
 import type { Duration } from './duration.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { EvictOption, Key, TtlOption } from './options.ts'
@@ -15,7 +16,7 @@ export interface TransactionSetOptions<Time extends Duration = number> extends T
  */
 export interface Transaction {
   /**
-   * Resolves with the value, or undefined on a miss. Reads that begin together share one request. Rejects for an entry with tags, a Redis
+   * Resolves with the value, or undefined on a miss. Reads that begin together share one request. Rejects for an entry with tags, a
    * collection or a value above 1 MiB, and with `CONFLICT` if the function must start over.
    */
   get<Value = unknown>(key: Key): Promise<Value | undefined>
@@ -55,6 +56,17 @@ export interface Transaction {
   touch(key: Key, ttl: Duration): void
   /** Like the above, for a key of the keyspace. */
   touch<Value>(keyspace: Keyspace<Value>, key: Key, ttl: Duration): void
+  /**
+   * Returns the collection as this run sees it. After a read, any change of the collection makes the function start over. A change without
+   * a read conflicts with nobody. The function cannot read a collection after changing it. If one change fails, nothing is written.
+   */
+  on(sortedSet: SortedSet): InTransaction<SortedSet>
+  /** Like the above, for a list. */
+  on<Value>(list: List<Value>): InTransaction<List<Value>>
+  /** Like the above, for a hash. A field that expires counts as a change. */
+  on<Value>(hash: Hash<Value>): InTransaction<Hash<Value>>
+  /** Like the above, for a set. */
+  on(stringSet: StringSet): InTransaction<StringSet>
 }
 
 /**

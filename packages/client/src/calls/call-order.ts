@@ -4,10 +4,11 @@
 // their places, holds them, and continues them.
 import assert from 'node:assert/strict'
 import { type GroupId, limits, type TransactionChange } from '@quorate/protocol'
+import { CarrierCall } from './bundled-call.ts'
 import type { Call, Destination } from './call.ts'
 import { behindEarlierCall, isLeaderUnreachable } from './failures.ts'
 import { leaveWindow } from './leave-window.ts'
-import type { OperationBody } from './operation-body.ts'
+import type { OperationBody, ProgramOperation } from './operation-body.ts'
 import type { AppliedAnswer, Failure } from './outcome.ts'
 import type { Session } from './session.ts'
 import { isDropped } from './write-window.ts'
@@ -53,7 +54,20 @@ export class CallOrder implements KeyQueuesOwner {
     give(call, this.queues.takeWrite(queueId, commutes ? 'commuting' : isLease ? 'invisible' : 'write'))
   }
 
-  #enterChanges(call: Call, changes: readonly TransactionChange[]): void {
+  /** Like `enter`, for a program. */
+  enterProgram(call: Call, { isReadOnly, keys, checkedKeys = [] }: ProgramOperation): void {
+    if (keys.length + checkedKeys.length === 1) {
+      const queueId = queueIdOf(keys[0])
+      give(call, isReadOnly ? this.queues.takeRead(queueId) : this.queues.takeWrite(queueId, 'write'))
+    } else if (isReadOnly) this.#enterSnapshot(call, keys)
+    else
+      this.#enterChanges(call, [
+        ...keys.map((key) => ({ op: 'set', key }) as const),
+        ...checkedKeys.map((key) => ({ op: 'check', key }) as const),
+      ])
+  }
+
+  #enterChanges(call: Call, changes: readonly Pick<TransactionChange, 'op' | 'key'>[]): void {
     const kinds = new Map<number, 'write' | 'invisible'>()
     for (const { op, key } of changes) {
       const queueId = queueIdOf(key)
@@ -150,16 +164,18 @@ export class CallOrder implements KeyQueuesOwner {
 
   /** Must be called while a write still has its sequence number, and be followed by `startReleased`. */
   ended(call: Call, isExecuted: boolean): void {
-    const { session, sequence, commands, deadlineAt } = call
+    // A carrier has only borrowed the places of its first call.
+    if (call instanceof CarrierCall) return
+    const { session, sequence, commands, openAttempts } = call.sent
     const last = sequence + commands - 1
-    const isAbandoned = !isExecuted && call.openAttempts > 0 && session !== null
+    const isAbandoned = !isExecuted && openAttempts > 0 && session !== null
     for (let place = call.place; place !== null; place = place.sibling) {
       place.call = null
       if (place instanceof WritePlace) {
         place.blocker = null
         if (isExecuted) this.#executed(place, session, last)
         if (isAbandoned) {
-          place.abandoned = { session, sequence: last, until: deadlineAt + limits.clockSkewMs }
+          place.abandoned = { session, sequence: last, until: call.deadlineAt + limits.clockSkewMs }
           this.#abandoned.push(place)
         }
       }
@@ -266,7 +282,7 @@ export function heldFailure(call: Call): Failure {
 
 /** A call that times out behind another has the same reason. A read and a write share only the reason that their leader is away. */
 function inheritedFailure({ kind }: Call, earlier: Call | null): Failure | null {
-  const failure = earlier?.lastFailure ?? null
+  const failure = earlier?.sent.lastFailure ?? null
   if (failure === null || earlier?.kind === kind) return failure
   return isLeaderUnreachable(failure) || failure.code === 'WRONG_CLUSTER' ? failure : null
 }

@@ -86,8 +86,11 @@ export abstract class Call implements DraftOwner {
   /** The number of changes of a `transact`; 0 for other calls. */
   changes = 0
   done = false
-  /** The call waits for an earlier call on its keys (`held`), in its shard's window, for the end of a backoff, or for an answer. */
-  phase: 'new' | 'held' | 'window' | 'backoff' | 'attempt' = 'new'
+  /**
+   * The call waits for an earlier call on its keys (`held`), in its shard's window, for the end of a backoff, for an answer, or for the
+   * call that sends it (`bundled`).
+   */
+  phase: 'new' | 'held' | 'window' | 'backoff' | 'attempt' | 'bundled' = 'new'
   /** The session of the write, which is identified by `(session, sequence)`; null while no sequence number is assigned. */
   session: Session | null = null
   sequence = 0
@@ -145,6 +148,11 @@ export abstract class Call implements DraftOwner {
   /** The number of wire commands in the call. Each has its own sequence number and answer, and the last answer is the call's result. */
   get commands(): number {
     return 1 + this.extraOffsets.length
+  }
+
+  /** The call that has the attempts and the sequence number. */
+  get sent(): Call {
+    return this
   }
 
   get kind(): 'write' | 'read' | 'open' {

@@ -29,6 +29,17 @@ export interface SnapshotRead {
   answers: readonly Answer[]
 }
 
+/** A program that an application's call consists of: a call on a collection, or a step of a transaction that uses one. */
+export interface ProgramOperation {
+  /** A body with the flag `hasMainThreadBudget`. */
+  readonly body: Uint8Array
+  readonly isReadOnly: boolean
+  /** The keys that the program reads, or else changes. They are in one slot, and nobody modifies the arrays. */
+  readonly keys: readonly [Uint8Array, ...Uint8Array[]]
+  /** The keys on which a writing program has a condition. They may be among `keys` too. */
+  readonly checkedKeys?: readonly Uint8Array[]
+}
+
 export const methodOf = (body: OperationBody): string =>
   body.op === 'get' ? (body.method ?? 'get') : body.op
 

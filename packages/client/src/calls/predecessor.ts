@@ -3,6 +3,7 @@
 // A write is sent in one of three cases: all earlier writes of its keys have ended; it follows the last of them on one connection and in
 // one session, and names it as its predecessor; or they were abandoned, and its section acknowledges them. Otherwise the client holds it.
 import type { GroupId } from '@quorate/protocol'
+import { BundledCall } from './bundled-call.ts'
 import type { Call, Destination } from './call.ts'
 import type { Abandoned, Session } from './session.ts'
 import { isDropped } from './write-window.ts'
@@ -52,6 +53,7 @@ export function verdictFor(call: Call, first: Write, route: Route, now: number):
   const earlier = nearest?.call ?? null
   if (nearest === null || earlier === null) return fence ?? free
   if (call.session === null && joinsSameQueue(call, earlier, route.group)) return free
+  if (call instanceof BundledCall && nearest === first.previous && call.seriesToJoin() !== null) return free
   const { session } = earlier
   if (session === null || (fence?.session ?? session) !== session || !canFollow(call, earlier, route))
     return hold(nearest)
@@ -74,7 +76,7 @@ const canAcknowledge = (
 const joinsSameQueue = (call: Call, { queueEntry, window }: Call, group: GroupId): boolean =>
   call.needsRoom && queueEntry?.isInBatchWindow === false && window?.group === group
 
-/** Whether the earlier write is ahead on the connection. A large value travels in a program, which cannot name a predecessor. */
+/** Whether the earlier write is ahead on the connection. Large values and collections need programs, which cannot name a predecessor. */
 function canFollow(call: Call, { op, request, place }: Call, route: Route): boolean {
   if (call.op === 'program' || op === 'program') return false
   if (place instanceof WritePlace && place.willBeRefused) return false

@@ -21,9 +21,11 @@ const uncheckedRetry: Failure = {
     "the command is too large for the memory of its shard's new leader, but the previous leader may have executed it",
 }
 
-/** See `SharedProgram`. */
 export interface Sharing {
+  /** See `SharedProgram`. */
   readonly isShared?: boolean
+  /** The user's calls that the program is sent for, if any. */
+  readonly calls?: readonly Call[] | undefined
 }
 
 export class ProgramCall extends Call {

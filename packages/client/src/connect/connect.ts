@@ -113,6 +113,7 @@ async function connectTo(
   const memory = near === null ? null : new NearCacheReader(near, runtime, order)
   const work = new PendingWork()
   const operations = new UserOperations({
+    runtime,
     calls,
     work,
     large: new LargeValues(calls, runtime.timers),

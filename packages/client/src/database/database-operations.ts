@@ -2,7 +2,7 @@
 import type { Duration } from '../api/duration.ts'
 import { type DatabaseAccess, IN_DATABASE, type InDatabaseOption } from '../api/in-database.ts'
 import type { Key, OperationOptions } from '../api/options.ts'
-import type { OperationBody, ReadBody } from '../calls/operation-body.ts'
+import type { OperationBody, ProgramOperation, ReadBody } from '../calls/operation-body.ts'
 import type { AnswerMapper } from '../dispatch/user-call.ts'
 import type { KeyOperations } from '../dispatch/user-operations.ts'
 import { pinnedBody } from './pin.ts'
@@ -24,6 +24,11 @@ export class DatabaseOperations implements KeyOperations {
 
   runCleanup<T>(key: Key, body: OperationBody, options: Options, map: AnswerMapper<T>): Promise<T> {
     return this.#operations.runCleanup(key, pinnedBody(body), this.#marked(options), map)
+  }
+
+  /** A leader pins whatever a program writes in a database. */
+  runProgram(operation: ProgramOperation, options: Options): ReturnType<KeyOperations['runProgram']> {
+    return this.#operations.runProgram(operation, this.#marked(options))
   }
 
   fromNearCache<T>(key: Key, body: ReadBody, options: Options, map: AnswerMapper<T>): Promise<T> | null {

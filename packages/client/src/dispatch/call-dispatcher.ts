@@ -1,5 +1,6 @@
 // The lifecycle of a call: attempts, sequence numbers, retries and outcomes (docs/internals/sessions.md).
 import type { Answer, CodeWithReason, ErrorCode, GroupId, ShardMap } from '@quorate/protocol'
+import { BundledCall, CarrierCall } from '../calls/bundled-call.ts'
 import type { Call, Request } from '../calls/call.ts'
 import { Deadlines, type DeadlinesOwner } from '../calls/deadlines.ts'
 import { Drafts } from '../calls/drafts.ts'
@@ -15,7 +16,7 @@ import {
   timedOut,
   unassigned,
 } from '../calls/failures.ts'
-import type { Age, Failure } from '../calls/outcome.ts'
+import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import {
   backoffMs,
   codeOfRefusal,
@@ -51,6 +52,7 @@ import { CircuitBreaker, type CircuitBreakerOwner } from './circuit-breaker.ts'
 import { ElectionDetector } from './election-detector.ts'
 import { blockerOf, CallOrder, type CallOrderOwner, heldFailure, holdsRead } from '../calls/call-order.ts'
 import { Sequencer, type SequencerOwner } from './sequencer.ts'
+import { isArrivingAt, targetGroupOf } from './target-group.ts'
 import { leaveWindow } from '../calls/leave-window.ts'
 
 /**
@@ -135,14 +137,20 @@ export class CallDispatcher
     this.elections.check(call)
     if (call.isAborted) return this.fail(call, callAborted)
     if (now >= call.deadlineAt && !call.extendDeadline(now)) return this.#timeOut(call, now)
+    if (call.phase === 'bundled') return this.#wait(call, 'bundled', call.deadlineAt)
     const wanted = call.groupIn(this.#topology)
     const replaced = call.openAttempts > 0 ? null : this.links.replaced
     const outage = replaced ?? this.breaker.failureFor(call, wanted, now)
     if (outage !== null) return this.#failForOutage(call, wanted, outage, now)
-    const group = this.#targetGroup(call, wanted)
+    const group = targetGroupOf(call, wanted)
     const address = group === 0 ? null : this.#addressFor(call, group, now)
     if (address === null) return this.#waitForMap(call)
     if (this.order.holds(call, group, address, now)) return this.#hold(call, now)
+    if (call instanceof BundledCall) {
+      this.#wait(call, 'bundled', call.deadlineAt)
+      call.enqueue()
+      return this.order.advanced(call)
+    }
     if (call.kind === 'write' && call.session === null) {
       const { window } = this.#sequencer.sessions.of(group)
       if (!window.admits(call, call.lastFailure?.code === 'SESSION_EXPIRED')) {
@@ -160,19 +168,6 @@ export class CallDispatcher
     this.order.advanced(call)
   }
 
-  /**
-   * Returns the group for the next attempt. Normally this is `wanted`, the key's current shard, and a call whose key has moved releases its
-   * old sequence number. While an earlier attempt may still take effect, the call stays with its session's shard instead, because no other
-   * shard knows its sequence number.
-   */
-  #targetGroup(call: Call, wanted: GroupId): GroupId {
-    const { session } = call
-    if (session === null || session.id.group === wanted) return wanted
-    if (call.openAttempts > 0) return session.id.group
-    leaveWindow(call)
-    return wanted
-  }
-
   #addressFor(call: Call, group: GroupId, now: number): string | null {
     if (!isStaleRead(call.how)) return this.#topology.addressFor(group)
     return this.#replicas.addressFor(group, (call.triedAddresses ??= new Set()), now)
@@ -185,7 +180,7 @@ export class CallDispatcher
     this.order.held(call)
   }
 
-  #wait(call: Call, phase: 'held' | 'window' | 'backoff', until: number): void {
+  #wait(call: Call, phase: Exclude<Call['phase'], 'new' | 'attempt'>, until: number): void {
     call.phase = phase
     this.deadlines.pause(call, Math.min(until, call.deadlineAt))
   }
@@ -249,7 +244,7 @@ export class CallDispatcher
     // A leader answers at position zero if it has refused a program without logging it.
     const isExecuted = call.op !== 'program' || answer.position.t !== 0
     const own = answer.result.type === 'undecided' ? { ...answer, places: this.order.suspend(call) } : answer
-    if (this.#end(call, isExecuted)) call.applied(own, request.group, age)
+    this.finish(call, own, request.group, isExecuted, age)
   }
 
   #repeatInOrder(call: Call, request: Request): void {
@@ -320,8 +315,11 @@ export class CallDispatcher
     if (call.done) return
     this.deadlines.compensateHeld(call, this.now)
     if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
-      if (call.queueEntry !== null && call.window !== null)
-        call.lastFailure = this.#sequencer.waitFailure(call, call.window.group)
+      const { sent } = call
+      call.lastFailure =
+        sent.queueEntry !== null && sent.window !== null
+          ? this.#sequencer.waitFailure(sent, sent.window.group)
+          : (sent.lastFailure ?? call.lastFailure)
       if (call.phase === 'held') call.lastFailure ??= heldFailure(call)
       return this.#timeOut(call, this.now)
     }
@@ -395,7 +393,8 @@ export class CallDispatcher
       call.request === request
     )
       leaveWindow(call)
-    const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
+    const isArriving =
+      (code === 'OVERLOADED' || code === 'MOVED') && isArrivingAt(this.#topology, call, group)
     call.overloadCount = code === 'OVERLOADED' && !isArriving ? call.overloadCount + 1 : 0
     // The slot is still arriving at the hinted shard and will be served shortly, so shorten the backoff for a call that was just
     // redirected.
@@ -410,11 +409,6 @@ export class CallDispatcher
     if (!isStaleRead(call.how)) return this.#topology.avoid(group, address)
     call.triedAddresses?.add(address)
     this.#replicas.failed(address, this.now)
-  }
-
-  /** Whether a redirect for a moving slot sent the call to this group, in which case the slot may not have arrived yet. */
-  #isArriving(call: Call, group: GroupId): boolean {
-    return this.#topology.isHintTarget(group) && call.groupIn(this.#topology) === group
   }
 
   /** Handles a shard's refusal of a slot, and refreshes the map if necessary. Returns true if an immediate retry may succeed. */
@@ -449,6 +443,10 @@ export class CallDispatcher
 
   // Ending a call.
 
+  finish(call: Call, answer: AppliedAnswer, group: GroupId, isExecuted: boolean, age?: Age): void {
+    if (this.#end(call, isExecuted)) call.applied(answer, group, age)
+  }
+
   #timeOut(call: Call, now: number): void {
     const { code, message } = call.lastFailure ?? timedOut
     this.breaker.unanswered(call, call.groupIn(this.#topology), { code, message }, now)
@@ -464,7 +462,10 @@ export class CallDispatcher
 
   /** Fails the call unless it has already ended. The outcome is `unknown` if an attempt may still take effect. */
   fail(call: Call, failure: Failure): void {
-    const outcome = call.openAttempts > 0 && call.kind !== 'read' ? 'unknown' : 'not-done'
+    const outcome = call.sent.openAttempts > 0 && call.kind !== 'read' ? 'unknown' : 'not-done'
+    // The places of these calls must learn the sequence number that may still take effect, before the carrier releases it.
+    if (outcome === 'unknown' && call instanceof CarrierCall)
+      for (const one of call.calls) this.fail(one, failure)
     if (this.#end(call, false)) call.failed(explain(failure, call.lastFailure, outcome), outcome)
   }
 
@@ -475,8 +476,8 @@ export class CallDispatcher
     this.elections.callEnded(call)
     this.deadlines.resume(call)
     call.forgetAttempts()
-    // A read may go on to fetch a large value, so it keeps its place until its operation ends.
-    if (call.place !== null && call.kind === 'write') this.order.ended(call, isExecuted)
+    // A read of a key may go on to fetch a large value, so it keeps its place until its operation ends.
+    if (call.place !== null && call.op !== 'get') this.order.ended(call, isExecuted)
     leaveWindow(call)
     this.order.startReleased()
     return true

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict'
 import {
   decodeLargeValueReply,
+  decodeLimitError,
   encodeLargeHeaderRead,
   encodeLargeRead,
   encodeLargeWrite,
@@ -16,14 +17,13 @@ import {
   type Position,
   type Result,
   type ValueReply,
-  describeOverload,
-  pinnedDatabaseOf,
 } from '@quorate/protocol'
 import { keyName } from '../api/key.ts'
 import type { SetBody } from '../api/set-body.ts'
 import { aborted, explain, timedOut } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
 import { ProgramCall } from '../calls/program-call.ts'
+import { failureOfReply, quotaFailureOf } from '../calls/program-failures.ts'
 import { copyOf } from '../near/near-cache.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
@@ -166,19 +166,13 @@ function repliedIn(ended: CallResult, key: Uint8Array): Replied | Failed {
   if ('failure' in ended) return ended
   const { result, position } = ended.answer
   assert(result.type === 'program', 'the link accepted another result for a program')
-  if (result.status === 'tooLarge') return refusalOf(Buffer.from(result.reply).toString())
-  if (result.status === 'databaseFull' && pinnedDatabaseOf(key) === undefined)
-    return notDone({ code: 'OVERLOADED', reason: 'cache_full', message: describeOverload('cache_full') })
-  if (result.status === 'pinnedFull' || result.status === 'databaseFull')
-    return notDone({
-      code: 'OVERLOADED',
-      reason: 'protected_entries',
-      message: 'the quota of entries that are never evicted is used up',
-    })
+  if (result.status === 'tooLarge') return notDone(failureOfReply(decodeLimitError(result.reply)))
+  const full = quotaFailureOf(result.status, key)
+  if (full !== null) return notDone(full)
   try {
     const reply = decodeLargeValueReply(result.reply)
     return reply.type === 'error'
-      ? refusalOf(Buffer.from(reply.error.text, 'latin1').toString())
+      ? notDone(failureOfReply(reply.error))
       : { ...reply, position, group: ended.group }
   } catch (cause) {
     const failure: Failure = {
@@ -188,16 +182,6 @@ function repliedIn(ended: CallResult, key: Uint8Array): Replied | Failed {
     }
     return { failure, outcome: 'unknown' }
   }
-}
-
-/** Converts a Redis error. Apart from missing rights and damaged rows, the two commands fail only for a value's size. */
-function refusalOf(text: string): Failed {
-  const message = text.replace(/^[A-Z]+ /, '').replace('the command, script or transaction', 'the operation')
-  // The reply quotes the whole key, which a message must not show.
-  if (text.startsWith('NOPERM'))
-    return notDone({ code: 'NOT_ALLOWED', message: message.replace(/ ".*"/s, '') })
-  const isTooLarge = text.startsWith('OOM') || text.includes('(limit: ')
-  return notDone({ code: isTooLarge ? 'VALUE_TOO_LARGE' : 'VALUE_INVALID', message })
 }
 
 const notDone = (failure: Failure): Failed => ({ failure, outcome: 'not-done' })

@@ -1,4 +1,4 @@
-// The internal operation `runProgram`, with which the Redis port runs commands and scripts at a shard's leader.
+// Runs programs at a shard's leader: the commands and scripts of the Redis port, and the client's calls on collections.
 import assert from 'node:assert/strict'
 import {
   decodeStoredReplyRequest,
@@ -18,11 +18,11 @@ import { type Clock, messageOf, type Timer, type Timers } from '@quorate/runtime
 import { borrowKeyBytes } from '../api/key.ts'
 import { isUnavailable } from '../api/unavailable.ts'
 import { errorOf } from '../calls/failures.ts'
+import type { CallResult } from '../calls/outcome.ts'
 import type { Sharing } from '../calls/program-call.ts'
 import { mayConcernOnePart } from '../calls/retry-policy.ts'
 import { READ_ONLY_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import type { UserOperations } from './user-operations.ts'
 
 /** A large reply is acknowledged after this long even if the client is idle, because the shard has little space for such replies. */
 const ACKNOWLEDGE_MS = 1_000
@@ -33,8 +33,12 @@ const STORED_REPLY_PAUSE_MS = 250
 
 const noBytes = new Uint8Array(0)
 
+export interface ProgramStarter {
+  program(program: Program & Sharing): Promise<CallResult>
+}
+
 export class ProgramSender {
-  readonly #operations: UserOperations
+  readonly #operations: ProgramStarter
   readonly #timers: Timers
   readonly #clock: Clock
   readonly #acknowledgements = new Map<GroupId, Timer>()
@@ -42,7 +46,7 @@ export class ProgramSender {
   #readOnly: Timer | null = null
   #isClosed = false
 
-  constructor(operations: UserOperations, { timers, clock }: ClientRuntime) {
+  constructor(operations: ProgramStarter, { timers, clock }: ClientRuntime) {
     this.#operations = operations
     this.#timers = timers
     this.#clock = clock
@@ -100,6 +104,7 @@ export class ProgramSender {
       onOutage,
       reportsVersions,
       mayBlock,
+      calls,
       isLarge = false,
       isShared = false,
     } = given
@@ -120,6 +125,7 @@ export class ProgramSender {
       onOutage,
       reportsVersions,
       mayBlock,
+      calls,
     })
     if ('answer' in ended) {
       const { result } = ended.answer

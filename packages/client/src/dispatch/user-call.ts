@@ -1,8 +1,15 @@
 // A user's operation in flight: a call, together with the promise that it settles.
 import { asError } from '@quorate/runtime'
-import { type AbortCheck, type AbortOption, type GroupId, IS_ABORTED, type Outcome } from '@quorate/protocol'
+import {
+  type AbortCheck,
+  type AbortOption,
+  type GroupId,
+  IS_ABORTED,
+  type Outcome,
+  type QuorateError,
+} from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
-import { databaseIn } from '../api/in-database.ts'
+import { type DatabaseAccess, databaseIn } from '../api/in-database.ts'
 import { namedError, nameInPlace, withNamedRejection } from '../api/named-error.ts'
 import type { Key, OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
@@ -122,10 +129,18 @@ export class UserCall extends Call {
     const reject = (error: Error): void => this.#reject(nameInPlace(error, this.#method, this.#key))
     if (failure.reason === 'read_too_large' && failure.code === 'VALUE_TOO_LARGE')
       return reject(tooManyBytes('more than one answer can hold'))
-    const database = databaseIn(this.options)
-    const isFull = database !== undefined && failure.reason === 'protected_entries' && outcome === 'not-done'
-    reject(isFull ? databaseFull(database.number) : errorOf(failure, outcome))
+    reject(errorIn(databaseIn(this.options), failure, outcome))
   }
+}
+
+/** Returns the error of an operation, which names its database if that is full. */
+export function errorIn(
+  database: DatabaseAccess | undefined,
+  failure: Failure,
+  outcome: Outcome,
+): QuorateError {
+  const isFull = database !== undefined && failure.reason === 'protected_entries' && outcome === 'not-done'
+  return isFull ? databaseFull(database.number) : errorOf(failure, outcome)
 }
 
 interface Captured {

@@ -1,6 +1,14 @@
 // Starts user operations within the client's in-flight limits, and notifies observers when they end.
 import assert from 'node:assert/strict'
-import { type GroupId, type Outcome, type Program, keyOfDraft, limits, slotOf } from '@quorate/protocol'
+import {
+  type GroupId,
+  type Outcome,
+  type Program,
+  type Reply,
+  keyOfDraft,
+  limits,
+  slotOf,
+} from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
 import { keyBytes, borrowKeyBytes } from '../api/key.ts'
 import { nameInPlace, withNamedRejection } from '../api/named-error.ts'
@@ -16,6 +24,7 @@ import {
   singleKeyOf,
   type ReadBody,
   type OperationBody,
+  type ProgramOperation,
   valueBytesOf,
 } from '../calls/operation-body.ts'
 import type { Generation, PendingWork } from '../calls/pending-work.ts'
@@ -28,6 +37,7 @@ import type { Events } from '../observe/events.ts'
 import { failedEvent } from '../observe/failed-event.ts'
 import { traced } from '../observe/tracing.ts'
 import type { Topology } from '../route/topology.ts'
+import type { ClientRuntime } from '../runtime.ts'
 import type { KeyScanDeps } from '../scan/key-scan.ts'
 import { PageCall, type ScanPageRequest } from '../scan/page-call.ts'
 import { pageIn, type FetchedPage } from '../scan/scan.ts'
@@ -41,8 +51,10 @@ import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
 import { UNORDERED, type UnorderedOption } from '../api/unordered.ts'
 import type { KeyQueues, ReservedPlaces } from '../calls/key-queues.ts'
 import { Observers } from './observers.ts'
+import { UserPrograms } from './user-programs.ts'
 
 export interface UserOperationsDeps {
+  readonly runtime: ClientRuntime
   readonly calls: CallDispatcher
   readonly work: PendingWork
   readonly large: LargeValues
@@ -69,7 +81,10 @@ export interface Batch {
 }
 
 /** The operations on a user's keys, which a database changes. */
-export type KeyOperations = Pick<UserOperations, 'run' | 'runCleanup' | 'fromNearCache' | 'page' | 'keyPage'>
+export type KeyOperations = Pick<
+  UserOperations,
+  'run' | 'runCleanup' | 'runProgram' | 'fromNearCache' | 'page' | 'keyPage'
+>
 
 export class UserOperations implements CallOwner {
   readonly order: KeyQueues
@@ -81,6 +96,7 @@ export class UserOperations implements CallOwner {
   readonly #timeoutMs: number
   readonly #memory: NearCacheReader | null
   readonly #observers: Observers
+  readonly #programs: UserPrograms
   /** Total size of the keys and values of all operations in flight. */
   #bytes = 0
   /** The number of operations in flight. */
@@ -100,11 +116,13 @@ export class UserOperations implements CallOwner {
     this.#timeoutMs = options.timeoutMs
     this.#memory = options.memory
     this.#observers = new Observers(options.observer, options.events)
+    this.#programs = new UserPrograms(options, this, this.#observers)
     options.calls.deadlines.onTurnEnd = (delayMs) => this.#endTurn(delayMs)
   }
 
   close(): void {
     this.#closed = true
+    this.#programs.close()
   }
 
   #operationBegan(): Generation {
@@ -430,7 +448,12 @@ export class UserOperations implements CallOwner {
     return end
   }
 
-  /** Sends a program within the client's limits. Observers and traces do not see it, because only the Redis port sends programs. */
+  /** Like `run`, for a program. Resolves with its replies, which may be errors. */
+  runProgram(operation: ProgramOperation, options: OperationOptions<Duration>): Promise<readonly Reply[]> {
+    return this.#programs.run(operation, options)
+  }
+
+  /** Sends a program within the client's limits. Observers and traces do not see it, because it is no call of the application. */
   program(program: Program & Sharing): Promise<CallResult> {
     const timeoutMs = program.isLarge === true ? limits.operationTimeoutMsMax : this.#timeoutMs
     return this.runInternal<CallResult>(

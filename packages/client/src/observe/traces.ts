@@ -1,6 +1,9 @@
 // The message types for tracers. The channels are in another file, so that these types can be imported without Node's type declarations.
 import type { OperationEvent } from '../api/options.ts'
 
+/** A method of a collection, such as `list.push`. An iteration has one call of `page` for each request. */
+export type CollectionMethod = `${'sortedSet' | 'list' | 'hash' | 'stringSet'}.${string}`
+
 /**
  * One call of the application, as the tracing channel `quorate:call` publishes it. Its operations, and the functions that you pass to it, run
  * in its async context. Values are never included.
@@ -10,7 +13,7 @@ export interface CallTrace {
   readonly 'db.system.name': 'quorate'
   /** For a call of a database: its number, as text. The key is then the key in that database. */
   readonly 'db.namespace'?: string
-  /** The method that the application called, on the cache, a keyspace or a database. */
+  /** The method that the application called, on the cache, a keyspace, a database or a collection. */
   readonly 'db.operation.name':
     | 'clear'
     | 'del'
@@ -36,6 +39,7 @@ export interface CallTrace {
     | 'transact'
     | 'transaction'
     | 'update'
+    | CollectionMethod
   /** The key, the name of the lock or the prefix, as bytes and with the keyspace's prefix. Missing if the call has no single key. */
   readonly 'quorate.key'?: Uint8Array
   /** How the call ended (docs/guide/observing.md, "Outcomes"). It is set when the call ends, like the attributes below. */

@@ -8,7 +8,12 @@ import { isRepeat } from '../api/is-repeat.ts'
 import { keyBytes } from '../api/key.ts'
 import { withNamedRejection } from '../api/named-error.ts'
 import { checkedTimeout, type Key, type OperationOptions } from '../api/options.ts'
-import { methodOf, type OperationBody, type ReadBody } from '../calls/operation-body.ts'
+import {
+  methodOf,
+  type OperationBody,
+  type ProgramOperation,
+  type ReadBody,
+} from '../calls/operation-body.ts'
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { AnswerMapper } from '../dispatch/user-call.ts'
 import type { KeyOperations } from '../dispatch/user-operations.ts'
@@ -51,6 +56,15 @@ export class AfterRemovals implements KeyOperations {
     return this.#runAfter('runCleanup', key, body, options, map)
   }
 
+  runProgram(operation: ProgramOperation, options: Options): ReturnType<KeyOperations['runProgram']> {
+    if (this.#removals.isIdle) return this.#operations.runProgram(operation, options)
+    const { keys, checkedKeys = [], isReadOnly } = operation
+    if (isReadOnly)
+      return this.#readAllAfter(keys, options, (rest) => this.#operations.runProgram(operation, rest))
+    for (const key of [...keys, ...checkedKeys]) this.#removals.sendAhead(key)
+    return this.#operations.runProgram(operation, options)
+  }
+
   fromNearCache<T>(key: Key, body: ReadBody, options: Options, map: AnswerMapper<T>): Promise<T> | null {
     if (!this.#removals.isIdle && this.#removals.find(key) !== undefined) return null
     return this.#operations.fromNearCache(key, body, options, map)
@@ -74,11 +88,10 @@ export class AfterRemovals implements KeyOperations {
     options: Options,
     map: AnswerMapper<T>,
   ): Promise<T> {
-    if (body.op === 'get' && body.snapshot !== undefined) {
-      const pending = body.snapshot.keys.flatMap((one) => this.#removals.find(one) ?? [])
-      const read = (rest: Options): Promise<T> => this.#operations[method](key, body, rest, map)
-      return pending.length === 0 ? read(options) : this.#readAfter(pending, options, read)
-    }
+    if (body.op === 'get' && body.snapshot !== undefined)
+      return this.#readAllAfter(body.snapshot.keys, options, (rest) =>
+        this.#operations[method](key, body, rest, map),
+      )
     const removal = isRepeat(options) ? undefined : this.#removals.find(key)
     if (removal !== undefined && body.op === 'get') {
       // The removal has a copy of the key, and the caller may modify its own array meanwhile.
@@ -93,6 +106,15 @@ export class AfterRemovals implements KeyOperations {
     if (body.op === 'transact') for (const change of body.changes) this.#removals.sendAhead(change.key)
     else if (removal !== undefined) this.#removals.sendAhead(key)
     return this.#operations[method](key, body, options, map)
+  }
+
+  #readAllAfter<T>(
+    keys: readonly Uint8Array[],
+    options: Options,
+    read: (rest: Options) => Promise<T>,
+  ): Promise<T> {
+    const pending = keys.flatMap((one) => this.#removals.find(one) ?? [])
+    return pending.length === 0 ? read(options) : this.#readAfter(pending, options, read)
   }
 
   /** Calls `read` with the rest of the timeout, once the removals have arrived. */

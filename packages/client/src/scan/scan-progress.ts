@@ -30,10 +30,14 @@ export class ScanProgress {
     this.#position = this.#first()
   }
 
-  static within(prefix: Uint8Array, [first, last]: SlotSpan = ALL_SLOTS): ScanProgress {
+  /** `after` is a key of the first slot, after which the scan begins. */
+  static within(prefix: Uint8Array, [first, last]: SlotSpan = ALL_SLOTS, after?: Uint8Array): ScanProgress {
     const slots = new Uint8Array(limits.slots / 8)
     forEachSlot(prefix, [{ first, last }], (slot) => addSlot(slots, slot))
-    return new ScanProgress(slots)
+    const progress = new ScanProgress(slots)
+    if (after !== undefined && progress.#position !== null)
+      progress.#position = { ...progress.#position, after }
+    return progress
   }
 
   /** Divides the slots by their present shards, so that the parts can be scanned concurrently. */

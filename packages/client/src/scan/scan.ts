@@ -1,5 +1,6 @@
 // Iterates page by page over all entries whose keys begin with a prefix.
 import {
+  compareBytes,
   limits,
   type Page,
   type PageRequest,
@@ -29,6 +30,9 @@ export interface ScanSpec<Item> {
   readonly prefix: Uint8Array
   /** Default: all slots. */
   readonly slots?: SlotSpan | undefined
+  /** Keys that begin with the prefix, which must then have only one slot. Neither is included. */
+  readonly after?: Uint8Array | undefined
+  readonly before?: Uint8Array | undefined
   /** The maximum number of entries to yield. */
   readonly limit: number
   readonly readAhead?: boolean | undefined
@@ -49,6 +53,8 @@ export interface ScanSpec<Item> {
 export async function* scanEntries<Item>({
   prefix,
   slots,
+  after: afterKey,
+  before,
   limit: entriesMax,
   readAhead = false,
   topology,
@@ -56,12 +62,13 @@ export async function* scanEntries<Item>({
   fetchLarge,
   toItem,
 }: ScanSpec<Item>): AsyncGenerator<Item, void, undefined> {
-  const progress = ScanProgress.within(prefix, slots)
+  const progress = ScanProgress.within(prefix, slots, afterKey)
+  const isPastEnd = (key: Uint8Array): boolean => before !== undefined && compareBytes(key, before) >= 0
   let wanted = entriesMax
   // Pages grow with the omitted entries, or a scan with a small limit would need a request for each of them.
   let omittedSoFar = 0
   const fetchNext = (): Promise<FetchedPage> | null => {
-    if (progress.position === null || wanted <= 0) return null
+    if (progress.position === null || wanted <= 0 || isPastEnd(progress.position.after)) return null
     const { slot, after } = progress.position
     const limit = Math.min(wanted + omittedSoFar, limits.scanEntries)
     const sectionFor = (group: number): ScanSection => {
@@ -78,6 +85,7 @@ export async function* scanEntries<Item>({
     // A failure is thrown when the page has its turn, which never comes if the caller stops.
     ahead?.catch(() => undefined)
     for (const entry of page.entries) {
+      if (isPastEnd(entry.key)) return
       // Large values are fetched one at a time, because a page can have a thousand heads.
       const large = isLargeHead(entry.value) ? await fetchLarge?.(entry) : undefined
       if (large === null) continue

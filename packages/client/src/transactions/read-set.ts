@@ -1,13 +1,16 @@
 // Reads the keys of a transaction so that its function sees one moment (docs/internals/transactions.md).
 import assert from 'node:assert/strict'
-import { KeyMap, limits, QuorateError } from '@quorate/protocol'
+import { KeyMap, limits, type ProgramCommand, QuorateError, type Reply } from '@quorate/protocol'
 import { tooManyBytes, TRANSACTION_BYTES_MAX } from '../api/transact.ts'
 import { looksTheSame, type StoredEntry } from './stored-entry.ts'
 import { canShareCommit, type TransactionKey } from './transaction-keys.ts'
 import type { KeyOperations } from '../dispatch/user-operations.ts'
 
-/** Reads the keys in one linearizable request. */
-export type ReadAtOnce = (keys: readonly Uint8Array[]) => Promise<readonly StoredEntry[]>
+/** Reads the keys, and runs the commands on their collections, in one linearizable request. `commands` is null if no collection is read. */
+export type ReadAtOnce = (
+  keys: readonly Uint8Array[],
+  commands: readonly ProgramCommand[] | null,
+) => Promise<{ readonly entries: readonly StoredEntry[]; readonly replies: readonly Reply[] }>
 
 export interface TransactionRead {
   readonly key: Uint8Array
@@ -17,10 +20,22 @@ export interface TransactionRead {
   isUsed: boolean
 }
 
+/** A command that reads a collection. */
+interface CollectionRead {
+  readonly command: ProgramCommand
+  /** The read of the collection's key. */
+  readonly read: TransactionRead
+  /** Invariant: unless it is undefined, the command would have this reply at the moment of `read.stored`. */
+  reply: Reply | undefined
+  isUsed: boolean
+}
+
 /** Lasts for all runs of a transaction. */
 export class ReadSet {
   readonly #readAtOnce: ReadAtOnce
   readonly #reads = new KeyMap<string, TransactionRead>()
+  /** By their encoded commands. Null until a run reads a collection. Invariant: each `read` is in `#reads`. */
+  #collectionReads: KeyMap<string, CollectionRead> | null = null
   /** The round that is about to be sent, or in flight. */
   #round: Promise<void> | null = null
   #isOutdated = false
@@ -53,6 +68,7 @@ export class ReadSet {
     if (!isFirst) return false
     this.#first = key
     this.#reads.clear()
+    this.#collectionReads = null
     return true
   }
 
@@ -64,15 +80,30 @@ export class ReadSet {
   }
 
   /** @throws QuorateError `CONFLICT` if the run is outdated, and the errors of a read. */
-  async entryOf(read: TransactionRead): Promise<StoredEntry> {
+  entryOf(read: TransactionRead): Promise<StoredEntry> {
+    return this.#whenRead(() => read.stored ?? undefined)
+  }
+
+  /** Like `entryOf`, for a command on the collection at the key. */
+  replyTo(command: ProgramCommand, read: TransactionRead): Promise<Reply> {
+    const name = command.argv.map((word) => `${word.length} ${word.toString('latin1')}`).join('')
+    this.#collectionReads ??= new KeyMap()
+    const own = this.#collectionReads.get(name) ?? { command, read, reply: undefined, isUsed: true }
+    own.isUsed = true
+    this.#collectionReads.set(name, own)
+    return this.#whenRead(() => own.reply)
+  }
+
+  async #whenRead<T>(find: () => T | undefined): Promise<T> {
     const restarts = this.#restarts
-    while (read.stored === null && !this.#isOutdated && restarts === this.#restarts)
+    while (find() === undefined && !this.#isOutdated && restarts === this.#restarts)
       await (this.#round ??= this.#readRound())
-    if (read.stored === null || this.#isOutdated || restarts !== this.#restarts)
+    const found = find()
+    if (found === undefined || this.#isOutdated || restarts !== this.#restarts)
       throw new QuorateError('CONFLICT', 'not-done', 'a key that the transaction has read has changed', {
         hint: 'let this error pass, and the function starts over',
       })
-    return read.stored
+    return found
   }
 
   /** Prepares the next run after an outdated one. It begins with the entries of the last round, so each such run gets further. */
@@ -81,6 +112,7 @@ export class ReadSet {
     this.#isOutdated = false
     this.#restarts += 1
     for (const read of this.#reads.values()) read.isUsed = false
+    for (const read of this.#collectionReads?.values() ?? []) read.isUsed = false
   }
 
   /** Prepares the next run after a conflict of the commit. Its first round reads all keys of the last run. */
@@ -89,6 +121,10 @@ export class ReadSet {
     for (const read of this.#reads.values()) {
       read.isUsed = false
       read.stored = null
+    }
+    for (const read of this.#collectionReads?.values() ?? []) {
+      read.isUsed = false
+      read.reply = undefined
     }
   }
 
@@ -112,18 +148,32 @@ export class ReadSet {
     // Long keys alone can exceed a frame.
     const bytes = reads.reduce((sum, { key }) => sum + key.length, 0)
     if (bytes > TRANSACTION_BYTES_MAX) throw tooManyBytes(bytes)
-    const entries = await this.#readAtOnce(reads.map(({ key }) => key))
+    const known = [...(this.#collectionReads?.values() ?? [])]
+    // A reply holds for as long as its collection looks the same. After an outdated run all commands go again, so that the next run gets further.
+    const asked = known.filter(({ reply }) => reply === undefined || this.#restarts > 0)
+    const commands = known.length === 0 ? null : asked.map(({ command }) => command)
+    const { entries, replies } = await this.#readAtOnce(
+      reads.map(({ key }) => key),
+      commands,
+    )
+    const changed = new Set<TransactionRead>()
     for (const [at, read] of reads.entries()) {
       const stored = entries[at] ?? assert.fail('a key has no answer')
-      if (read.isUsed && read.stored !== null && !looksTheSame(read.stored, stored)) this.#isOutdated = true
+      if (read.stored !== null && !looksTheSame(read.stored, stored)) {
+        this.#isOutdated ||= read.isUsed
+        changed.add(read)
+      }
       read.stored = stored
     }
+    for (const one of known) if (changed.has(one.read)) one.reply = undefined
+    for (const [at, one] of asked.entries()) one.reply = replies[at]
   }
 
-  /** Returns true if there was an unused key. */
+  /** Returns true if there was an unused key or command. */
   #dropUnused(): boolean {
-    const { size } = this.#reads
-    for (const [name, { isUsed }] of this.#reads) if (!isUsed) this.#reads.delete(name)
-    return this.#reads.size < size
+    let hasDropped = false
+    for (const reads of [this.#reads, this.#collectionReads])
+      for (const [name, { isUsed }] of reads ?? []) if (!isUsed) hasDropped = reads?.delete(name) === true
+    return hasDropped
   }
 }

@@ -1,23 +1,15 @@
 // Runs a transaction's function until its changes are committed (docs/internals/transactions.md).
-import assert from 'node:assert/strict'
-import {
-  type CommitInterceptor,
-  outcomeOfValue,
-  QuorateError,
-  type TransactionChange,
-} from '@quorate/protocol'
+import { type CommitInterceptor, QuorateError } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
 import { callbackError, isClientError } from '../api/named-error.ts'
 import type { OperationOptions } from '../api/options.ts'
 import type { TransactionFunction } from '../api/transaction.ts'
-import type { ReadBody, SnapshotRead } from '../calls/operation-body.ts'
-import { transacted } from '../calls/outcome.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { UpdateQueue, UpdateTicket } from '../compound/update-queue.ts'
 import type { ReadCorrections } from '../observe/read-corrections.ts'
 import { ConflictGuard } from '../compound/conflict-guard.ts'
 import { ReadSet } from './read-set.ts'
-import { type StoredEntry, storedEntryOf } from './stored-entry.ts'
+import { type Commit, readKeys, readWithCollections, sendCommit } from './requests.ts'
 import type { TransactionKeys } from './transaction-keys.ts'
 import { TransactionRun } from './transaction-run.ts'
 
@@ -35,7 +27,11 @@ export interface TransactionCallDeps {
 export class TransactionCall<Result> {
   readonly #fn: TransactionFunction<Result>
   readonly #deps: TransactionCallDeps
-  readonly #reads = new ReadSet((keys) => this.#readAtOnce(keys))
+  readonly #reads: ReadSet = new ReadSet((keys, commands) =>
+    commands === null
+      ? readKeys(this.#reads.operations, keys, this.#options(), this.#deps.corrections)
+      : readWithCollections(this.#reads.operations, keys, commands, this.#options()),
+  )
   readonly #guard: ConflictGuard
   /** Null until the first conflict, so that transactions without one never wait. */
   #ticket: UpdateTicket | null = null
@@ -70,8 +66,8 @@ export class TransactionCall<Result> {
         this.#reads.restart()
         continue
       }
-      const changes = run.changes()
-      if (changes === null || (!this.#mustWait(run) && (await this.#commit(changes)).applied))
+      const commit = run.commit()
+      if (commit === null || (!this.#mustWait(run) && (await this.#commit(commit)).applied))
         return result as Result
       this.#reads.forgetEntries()
       await this.#waitForTurn(run)
@@ -129,33 +125,14 @@ export class TransactionCall<Result> {
     this.#ticket = await queue.take(uses, scope)
   }
 
-  #commit(changes: readonly TransactionChange[]): ReturnType<CommitInterceptor> {
+  #commit(commit: Commit): ReturnType<CommitInterceptor> {
     const { client, interceptor } = this.#deps
     // The transaction may itself run in the function of another.
-    for (const change of changes) if (change.op !== 'check') ConflictGuard.checkWrite(client, change.key)
+    for (const key of commit.writtenKeys) ConflictGuard.checkWrite(client, key)
     this.#guard.committing()
-    const [{ key }] = changes as [TransactionChange]
     const send = (): ReturnType<CommitInterceptor> =>
-      this.#reads.operations.run(key, { op: 'transact', changes }, this.#options(), transacted)
+      sendCommit(this.#reads.operations, commit, this.#options())
     return interceptor === null ? send() : interceptor(send)
-  }
-
-  #readAtOnce(keys: readonly Uint8Array[]): Promise<StoredEntry[]> {
-    const snapshot: SnapshotRead = { keys, answers: [] }
-    const body: ReadBody = { op: 'get', how: null, isNear: false, keepsHead: true, snapshot }
-    const key = keys.at(-1) ?? assert.fail('nothing to read')
-    return this.#reads.operations.run(key, body, this.#options(), (last) =>
-      [...snapshot.answers, last].map((answer) => {
-        assert(answer.type === 'applied', 'a shard has answered only some keys of one slot')
-        const { result } = answer
-        // As with `update`, these reads say nothing about how well the cache serves.
-        this.#deps.corrections.recount(
-          outcomeOfValue(result.type === 'entry' ? result.value : null),
-          'nothing',
-        )
-        return storedEntryOf(answer)
-      }),
-    )
   }
 
   #options(): OperationOptions<Duration> {

@@ -45,8 +45,8 @@ export class TransactionKeys {
     const settings = this.#settings.get(cache)
     if (settings === undefined)
       throw argumentInvalid(
-        'a transaction cannot use a keyspace of another client',
-        'pass the result of keyspace(), called on this client or on one of its databases',
+        'a transaction cannot use a keyspace or a collection of another client',
+        'open it on this client or on one of its databases',
       )
     if (settings.hasTags)
       throw argumentInvalid('a transaction cannot use a keyspace with tags', 'use a keyspace without tags')

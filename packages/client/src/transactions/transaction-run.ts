@@ -1,17 +1,34 @@
 // One run of a transaction's function: the `tx` that it gets, and the changes that result.
-import { KeyMap, limits, type TransactionChange } from '@quorate/protocol'
+import {
+  fieldsCheckCommand,
+  KeyMap,
+  limits,
+  type ProgramCommand,
+  type TransactionChange,
+  nativeCommand,
+  bufferOf,
+  type QuorateError,
+} from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { checkedIncrement, sumOf } from '../api/counting.ts'
 import type { Duration } from '../api/duration.ts'
 import { keyName } from '../api/key.ts'
 import { namedError } from '../api/named-error.ts'
 import { checkOptions } from '../api/option-rules.ts'
-import { checkedFlag, type Key } from '../api/options.ts'
+import { checkedFlag, type Key, type OperationOptions } from '../api/options.ts'
 import { type Entry, expiryOf } from '../api/results.ts'
 import { withOwnValue } from '../api/set-body.ts'
 import { inWireOrder, severalSlots, tooManyBytes, TRANSACTION_BYTES_MAX } from '../api/transact.ts'
 import type { Transaction, TransactionSetOptions } from '../api/transaction.ts'
 import { checkedTtl, ttlOf } from '../api/ttl.ts'
+import {
+  type CollectionCall,
+  type CollectionRunner,
+  type CollectionTarget,
+  optionRuleOf,
+} from '../collections/collection-call.ts'
+import { CollectionHandle } from '../collections/collection-handle.ts'
+import { succeeded } from '../collections/replies.ts'
 import type { KeyUses } from '../compound/update-queue.ts'
 import { encodeUserValue } from '../values/value.ts'
 import {
@@ -23,6 +40,7 @@ import {
   needsRead,
 } from './buffered-write.ts'
 import type { TransactionRead, ReadSet } from './read-set.ts'
+import type { Commit } from './requests.ts'
 import { decodeStored, type StoredEntry } from './stored-entry.ts'
 import { isKeyspace, type TransactionKey, type TransactionKeys } from './transaction-keys.ts'
 
@@ -31,6 +49,8 @@ interface UsedKey {
   readonly key: Uint8Array
   read: TransactionRead | null
   write: BufferedWrite | null
+  /** The changes of the key's collection, and any later `del` or `touch`. They apply after `write`. Null if there are none. */
+  commands: ProgramCommand[] | null
   /** An `incr` that waits for the stored entry, and the later calls on the key, in their order. Otherwise empty. */
   readonly waiting: ((stored: StoredEntry) => void)[]
 }
@@ -49,6 +69,7 @@ export class TransactionRun {
     incr: (...given: unknown[]) => this.#read(given, 2, (used, key, rest) => this.#count(used, key, rest)),
     del: (...given: unknown[]) => this.#call(given, 0, del),
     touch: (...given: unknown[]) => this.#call(given, 1, touch),
+    on: (collection: unknown) => this.#on(collection),
   } as Transaction
 
   readonly #keys: TransactionKeys
@@ -90,17 +111,27 @@ export class TransactionRun {
   }
 
   /** Returns null if nothing was written. @throws QuorateError `VALUE_TOO_LARGE`, `not-done`. */
-  changes(): TransactionChange[] | null {
+  commit(): Commit | null {
     const changes: TransactionChange[] = []
-    for (const { key, read, write } of this.#used.values())
-      changes.push(changeOf(key, read?.stored ?? null, write))
-    return changes.every(({ op }) => op === 'check') ? null : inWireOrder(changes)
+    const writtenKeys: Uint8Array[] = []
+    const checks: ProgramCommand[] = []
+    let commands: ProgramCommand[] = []
+    for (const used of this.#used.values()) {
+      const stored = used.read?.stored ?? null
+      const change = changeOf(used.key, stored, used.write)
+      changes.push(change)
+      if (change.op !== 'check' || used.commands !== null) writtenKeys.push(used.key)
+      if (stored?.liveFields !== undefined) checks.push(fieldsCheckCommand(used.key, stored.liveFields))
+      if (used.commands !== null) commands = commands.concat(used.commands)
+    }
+    return writtenKeys.length === 0 ? null : { changes: inWireOrder(changes), writtenKeys, checks, commands }
   }
 
   /** A key that was not read cannot make the commit fail, so it needs no turn. */
   uses(): KeyUses {
     const uses = new KeyMap<string, boolean>()
-    for (const { name, read, write } of this.#used.values()) if (read !== null) uses.set(name, write !== null)
+    for (const { name, read, write, commands } of this.#used.values())
+      if (read !== null) uses.set(name, write !== null || commands !== null)
     return uses
   }
 
@@ -109,19 +140,61 @@ export class TransactionRun {
     const keyspace = isKeyspace(first) ? first : null
     const keyAt = keyspace === null ? 0 : 1
     try {
-      if (this.#hasEnded) throw argumentInvalid('tx was used after its function had ended', AWAIT_HINT)
-      const key = this.#keys.resolve(keyspace, given[keyAt] as Key)
-      if (!this.#reads.admits(key, this.#used.size === 0)) throw severalSlots()
+      const key = this.#admitted(keyspace, given[keyAt] as Key)
       const rest = given.slice(keyAt + 1)
       if (rest[restMax] !== undefined)
-        throw argumentInvalid(
-          'of the calls of tx, only set and incr take options',
-          'pass timeout and signal to transaction',
-        )
+        throw argumentInvalid('of the calls of tx, only set and incr take options', OPTIONS_HINT)
       return method(this.#use(key.bytes), key, rest)
     } catch (error) {
       throw this.#failed(error, given[keyAt])
     }
+  }
+
+  #admitted(keyspace: object | null, given: Key): TransactionKey {
+    if (this.#hasEnded) throw argumentInvalid('tx was used after its function had ended', AWAIT_HINT)
+    const key = this.#keys.resolve(keyspace, given)
+    if (!this.#reads.admits(key, this.#used.size === 0)) throw severalSlots()
+    return key
+  }
+
+  #on(collection: unknown): unknown {
+    if (!(collection instanceof CollectionHandle))
+      throw this.#failed(
+        argumentInvalid('tx.on takes a collection', 'pass the result of sortedSet, list, hash or stringSet'),
+        undefined,
+      )
+    const target = CollectionHandle.targetOf(collection)
+    const run: CollectionRunner['run'] = (method, options, build) => {
+      try {
+        checkOptions(options, optionRuleOf(method))
+        const { timeout, signal, observer } = (options ?? {}) as OperationOptions
+        if ((timeout ?? signal ?? observer) !== undefined)
+          throw argumentInvalid('a call of tx takes no timeout, signal or observer', OPTIONS_HINT)
+        return this.#callCollection(target, build())
+      } catch (error) {
+        throw this.#failed(error, target.name)
+      }
+    }
+    return collection.withRunner({ run })
+  }
+
+  /** A change returns nothing, as `InTransaction` says. */
+  #callCollection<Result>(
+    target: CollectionTarget,
+    { kind, commands, resultOf }: CollectionCall<Result>,
+  ): Promise<Result> {
+    const used = this.#use(this.#admitted(target.cache, target.key).bytes)
+    if (kind === 'pop')
+      throw argumentInvalid('a transaction cannot shift or pop', 'read with range, and then trim')
+    if (kind !== 'read') return void (used.commands ??= []).push(...commands) as never
+    const read = async (): Promise<Result> => {
+      if (used.write !== null || used.commands !== null || used.waiting.length > 0) throw readAfterChange()
+      used.read ??= this.#reads.use(used.name, used.key)
+      return resultOf(succeeded(await this.#reads.replyTo(commands[0], used.read)))
+    }
+    const result = this.#pending(read(), target.name)
+    result.catch(ignore)
+    return result
   }
 
   #failed(thrown: unknown, key: unknown): unknown {
@@ -136,7 +209,7 @@ export class TransactionRun {
     if (known !== undefined) return known
     if (this.#used.size === limits.sectionCommands)
       throw argumentInvalid(`a transaction may read and write at most ${limits.sectionCommands} keys`)
-    const used = { name, key, read: null, write: null, waiting: [] }
+    const used = { name, key, read: null, write: null, commands: null, waiting: [] }
     this.#used.set(name, used)
     return used
   }
@@ -153,7 +226,7 @@ export class TransactionRun {
     return result
   }
 
-  async #pending(read: Promise<unknown>, key: unknown): Promise<unknown> {
+  async #pending<T>(read: Promise<T>, key: unknown): Promise<T> {
     this.#pendingReads += 1
     try {
       return await read
@@ -165,6 +238,7 @@ export class TransactionRun {
   }
 
   async #fetch(used: UsedKey, { settings }: TransactionKey, isEntry: boolean): Promise<unknown> {
+    if (used.commands !== null) throw readAfterChange()
     // A write that the function makes while this read is pending comes after it.
     const write = used.waiting.length === 0 ? used.write : await this.#inTurn(used, () => used.write)
     if (write?.op === 'del') return undefined
@@ -176,6 +250,7 @@ export class TransactionRun {
   }
 
   #count(used: UsedKey, key: TransactionKey, [given = 1, options]: readonly unknown[]): Promise<number> {
+    if (used.commands !== null) throw readAfterChange()
     const by = checkedIncrement(given as number)
     checkOptions(options, 'tx.incr')
     const ttl = ttlOf(options ?? {}) || (key.ttl ?? 0)
@@ -209,6 +284,15 @@ export class TransactionRun {
 
 const AWAIT_HINT = 'await every call of tx inside the function; forEach does not wait for its callbacks'
 
+const OPTIONS_HINT = 'pass timeout and signal to transaction'
+
+/** Only the leader knows what a command makes of a collection, and it runs the command at the commit. */
+const readAfterChange = (): QuorateError =>
+  argumentInvalid(
+    'a transaction cannot read a collection after it has changed that key',
+    'read first, and then change',
+  )
+
 function buffer(used: UsedKey, write: BufferedWrite): void {
   const add = (): void => void (used.write = combined(used.write, write))
   if (used.waiting.length === 0) add()
@@ -216,6 +300,8 @@ function buffer(used: UsedKey, write: BufferedWrite): void {
 }
 
 const set: Method<void> = (used, { settings, ttl = 0 }, [given, options]) => {
+  if (used.commands !== null)
+    throw argumentInvalid('a transaction cannot set a key whose collection it has changed')
   checkOptions(options, 'tx.set')
   const own = (options ?? {}) as TransactionSetOptions<Duration>
   const evict = own.evict === undefined ? undefined : checkedFlag(own.evict, 'evict')
@@ -225,9 +311,12 @@ const set: Method<void> = (used, { settings, ttl = 0 }, [given, options]) => {
 }
 
 const del: Method<void> = (used) => {
-  buffer(used, { op: 'del' })
+  if (used.commands === null) buffer(used, { op: 'del' })
+  else used.commands.push(nativeCommand(['del', bufferOf(used.key)]))
 }
 
-const touch: Method<void> = (used, _key, [ttl]) => {
-  buffer(used, { op: 'touch', ttl: checkedTtl(ttl as Duration) })
+const touch: Method<void> = (used, _key, [given]) => {
+  const ttl = checkedTtl(given as Duration)
+  if (used.commands === null) buffer(used, { op: 'touch', ttl })
+  else used.commands.push(nativeCommand(['pexpire', bufferOf(used.key), String(ttl)]))
 }

@@ -1,6 +1,7 @@
 // Converts a user's value to its wire format and back.
 import { messageOf } from '@quorate/runtime'
 import {
+  type CollectionType,
   isPlaceholder,
   ON_HEAP_BYTES_MAX,
   STORED_VALUE_BYTES_MAX,
@@ -170,10 +171,7 @@ export function decodeUserValue(value: Value, codec: Codec): unknown {
     const buckets = decodeLimitValue(value.bytes)
     if (buckets !== null) return { quorateLimit: buckets }
     const collection = decodeCollectionHeader(value.bytes)
-    if (collection !== null)
-      throw new QuorateError('WRONG_TYPE', 'not-done', `the key holds a Redis ${collection.type}`, {
-        hint: 'read it with a Redis client',
-      })
+    if (collection !== null) throw holdsCollection(collection.type)
     throw new QuorateError(
       'VALUE_INVALID',
       'not-done',
@@ -185,3 +183,13 @@ export function decodeUserValue(value: Value, codec: Codec): unknown {
     )
   }
 }
+
+const openers = { zset: 'sortedSet', list: 'list', hash: 'hash', set: 'stringSet' } as const
+
+export const holdsCollection = (type: CollectionType): QuorateError =>
+  new QuorateError('WRONG_TYPE', 'not-done', `the key holds a Redis ${type}`, {
+    hint:
+      type === 'stream'
+        ? 'read it with a Redis client'
+        : `open it with ${openers[type]}(key); in a transaction, pass that to tx.on`,
+  })

@@ -10,5 +10,6 @@ const BufferView = Reflect.get(Buffer, Symbol.species) as new (
 export const bufferView = (memory: ArrayBufferLike, offset: number, length: number): Buffer =>
   new BufferView(memory, offset, length)
 
+/** Wraps the bytes in a Buffer without copying them. */
 export const bufferOf = (bytes: Uint8Array): Buffer =>
   Buffer.isBuffer(bytes) ? bytes : bufferView(bytes.buffer, bytes.byteOffset, bytes.length)

@@ -13,6 +13,8 @@ export interface ProgramBody {
   readonly commands: readonly ProgramCommand[]
   /** A transaction runs all its commands or none. Otherwise at least the first command runs, and the caller sends the rest again. */
   readonly isTransaction?: boolean
+  /** Makes a transaction end as `failed`, with its first error, if any command fails. A `MULTI` commits its other commands instead. */
+  readonly abortsOnError?: boolean
   /** Nothing runs unless these stored keys still have these versions. */
   readonly watched?: readonly { readonly key: Buffer; readonly version: number }[]
   /** The texts for EVALSHA. They are needed only after the reply `scriptMissing`. */
@@ -34,7 +36,7 @@ export interface ProgramBody {
 }
 
 const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_PLAIN_PORT, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
-const IS_UNCOUNTED = 32
+const [IS_UNCOUNTED, ABORTS_ON_ERROR] = [32, 64]
 /** This flag is the top bit of the seed. */
 const HAS_MAIN_THREAD_BUDGET = 2 ** 31
 
@@ -50,6 +52,7 @@ export function encodeProgram(
   const {
     commands,
     isTransaction = false,
+    abortsOnError = false,
     watched = [],
     scripts = [],
     mayChangeSlot = false,
@@ -61,6 +64,7 @@ export function encodeProgram(
   writer.u8(FORMAT, 'format')
   writer.u8(
     (isTransaction ? IS_TRANSACTION : 0) |
+      (abortsOnError ? ABORTS_ON_ERROR : 0) |
       (mayChangeSlot ? MAY_CHANGE_SLOT : 0) |
       (blocksIfEmpty ? BLOCKS_IF_EMPTY : 0) |
       (isUncounted ? IS_UNCOUNTED : 0) |
@@ -113,11 +117,18 @@ export function programBytes({
 export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
   const reader = new ProgramReader(bytes)
   const flags = reader.flags(
-    IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY | IS_PLAIN_PORT | HAS_LOCK_PREFIXES | IS_UNCOUNTED,
+    IS_TRANSACTION |
+      MAY_CHANGE_SLOT |
+      BLOCKS_IF_EMPTY |
+      IS_PLAIN_PORT |
+      HAS_LOCK_PREFIXES |
+      IS_UNCOUNTED |
+      ABORTS_ON_ERROR,
   )
   const seed = reader.u32()
   const body = {
     isTransaction: (flags & IS_TRANSACTION) !== 0,
+    abortsOnError: (flags & ABORTS_ON_ERROR) !== 0,
     mayChangeSlot: (flags & MAY_CHANGE_SLOT) !== 0,
     blocksIfEmpty: (flags & BLOCKS_IF_EMPTY) !== 0,
     isUncounted: (flags & IS_UNCOUNTED) !== 0,

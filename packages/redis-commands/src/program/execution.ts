@@ -2,7 +2,7 @@
 import { type LuaEngine, scriptLimits, WAITS, WorkBudget } from '@quorate/lua'
 import {
   defaultCommandSettings,
-  type ErrorReply,
+  ErrorReply,
   type LargeProgramLimits,
   type ProgramBody,
   type ProgramCommand,
@@ -230,6 +230,9 @@ export class ProgramExecution {
       } else if (this.#replySize.bytes > REPLY_BYTES_MAX) throw new CommandError(repliesTooLarge)
       else if (this.#replySize.values > REPLY_VALUES_MAX) throw new CommandError(tooManyReplies)
     }
+    // The later commands have run too, so that one run has found all rows that the transaction misses.
+    const error = this.#body.abortsOnError === true && this.#replies.find((one) => one instanceof ErrorReply)
+    if (error instanceof ErrorReply) return { type: 'failed', error }
     return { type: 'ran', replies: this.#replies, messages: this.#messages }
   }
 

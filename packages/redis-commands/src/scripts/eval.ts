@@ -1,6 +1,6 @@
 // EVAL and its relatives: runs a script, and the commands that it calls.
 import { type LuaEngine, type LuaReply, scriptFlags, scriptLimits, WAITS } from '@quorate/lua'
-import { ErrorReply, type Reply } from '@quorate/protocol'
+import { ErrorReply, REDIS_7_4_LEVEL, type Reply } from '@quorate/protocol'
 import { integerOf } from '../arguments.ts'
 import {
   acceptsCount,
@@ -12,7 +12,7 @@ import {
 } from '../command.ts'
 import { StoredNumberError } from '../databases.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort } from '../errors.ts'
-import type { ProgramHost, RowWaits } from '../host.ts'
+import { hasLevel, type ProgramHost, type RowWaits } from '../host.ts'
 import { leftOutMessageOf } from '../left-out.ts'
 import { limitError, memoryAdvice } from '../limit-errors.ts'
 import { callOrWait } from './row-waits.ts'
@@ -97,7 +97,7 @@ export function* runScript(
     args: context.scriptArgs,
     budget,
     seed,
-    redisVersion: redisVersionOf(host.lacksFieldExpiry !== true),
+    redisVersion: redisVersionOf(hasLevel(host, REDIS_7_4_LEVEL)),
     blockingLimits:
       large === null
         ? scriptLimits

@@ -253,15 +253,13 @@ test('a small write purges few large fields, and HDEL keeps its purge even if it
 })
 
 test('a script sees Redis 7.4 only from the level at which fields expire', () => {
-  const versionAt = (lacksFieldExpiry: boolean): string =>
-    String(
-      Object.assign(new MemoryHost(), { lacksFieldExpiry }).send('EVAL', 'return redis.REDIS_VERSION', '0'),
-    )
-  expect([versionAt(true), versionAt(false)]).toEqual(['7.0.15', '7.4.12'])
+  const versionAt = (level: number): string =>
+    String(Object.assign(new MemoryHost(), { level }).send('EVAL', 'return redis.REDIS_VERSION', '0'))
+  expect([versionAt(16), versionAt(17)]).toEqual(['7.0.15', '7.4.12'])
 })
 
 test('below its level, the expiry of fields is refused with advice', () => {
-  const host = Object.assign(new MemoryHost(), { lacksFieldExpiry: true })
+  const host = Object.assign(new MemoryHost(), { level: 16 })
   expect(host.send('HSETEX', KEY, 'EX', '1', 'FIELDS', '1', 'a', '1')).toMatch(
     /^-ERR unknown command 'hsetex'.*quorate finalize-upgrade/,
   )

@@ -13,7 +13,7 @@ import {
 } from '@quorate/protocol'
 import type { PacerDeps } from '@quorate/runtime'
 import { PacedBatchQueue } from './batch-queue.ts'
-import { Bundles, type ProgramSequence, type ProgramEnd } from './bundles.ts'
+import { Bundles, type ProgramSequence, type ProgramEnd } from '@quorate/client/bundles'
 import { type ReadCall, type ReadValues, SharedReads } from './shared-reads.ts'
 import { SharedWrites, type WriteCall } from './shared-writes.ts'
 

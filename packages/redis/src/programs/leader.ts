@@ -10,7 +10,7 @@ import {
   programBytes,
   programLimits,
 } from '@quorate/protocol'
-import type { ProgramEnd } from '../batch/bundles.ts'
+import type { ProgramEnd } from '@quorate/client/bundles'
 import type { Context } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'
 import { decodeResult, type PortProgramReply, type TooLargeReply } from './decode-reply.ts'

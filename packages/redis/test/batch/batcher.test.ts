@@ -13,7 +13,7 @@ import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { WAIT_MS_MAX } from '../../src/batch/batch-queue.ts'
 import { Batcher } from '../../src/batch/batcher.ts'
-import type { ProgramEnd } from '../../src/batch/bundles.ts'
+import type { ProgramEnd } from '@quorate/client/bundles'
 
 const bytes = (text: string): Buffer => Buffer.from(text)
 const textOf = (given: Uint8Array): string => Buffer.from(given).toString()

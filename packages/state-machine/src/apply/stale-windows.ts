@@ -1,5 +1,11 @@
 // Shows a command an entry with a stale window as if it had none (docs/internals/loads.md, "Stale windows").
-import { encodeValue, isPastTtl, type TransactionChange, withoutWindow } from '@quorate/protocol'
+import {
+  encodeValue,
+  findsExpired,
+  isPastTtl,
+  type TransactionChange,
+  withoutWindow,
+} from '@quorate/protocol'
 import { entryValue, type MaybeEntry, makeEntry, type ShardEntry } from '../entries/entry.ts'
 import type { SingleCommand } from './execute.ts'
 
@@ -24,13 +30,6 @@ export function entryWithoutWindow(key: Uint8Array, seen: ShardEntry, clock: num
   if (shown === stored) return seen
   if (shown === null) return null
   return makeEntry(key, encodeValue(shown.value), seen.version, shown.expiresAt, seen.pinned, seen.entryClass)
-}
-
-/** A deletion must also end the stale value, and a reload replaces that value by its version. */
-function findsExpired(command: SingleCommand | TransactionChange): boolean {
-  if (command.op === 'del') return true
-  if (command.op !== 'set' && command.op !== 'check') return false
-  return command.condition.type === 'ifVersion' && !('keeps' in command && command.keeps !== undefined)
 }
 
 export const isInWindow = (entry: ShardEntry, clock: number): boolean =>

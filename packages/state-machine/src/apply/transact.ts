@@ -1,12 +1,11 @@
 // Executes a transaction atomically: either all of its changes are applied, or none.
 import {
-  classAfterEdit,
-  needsClassesLevel,
   type TransactionChange,
   type Command,
   conditionHolds,
   dependsOnEntry,
   ownDeadlineAt,
+  settingsAfterSet,
 } from '@quorate/protocol'
 import { contentOf } from '../entries/entry-content.ts'
 import { type ShardEntry, type MaybeEntry, makeEntry } from '../entries/entry.ts'
@@ -63,17 +62,19 @@ export function transact(
   return { type: 'written', version: context.lastVersion }
 }
 
-/** Returns the new entry with what the change keeps of the old one: its deadline, and its pin and class `kept` where the new one has none. */
 function withSettingsOf(old: ShardEntry, change: TransactionChange, entry: ShardEntry): ShardEntry {
   if (change.op !== 'set' || change.keeps === undefined) return entry
-  // A placeholder's deadline is that of a load, and not of an entry. The changes that older levels have must go on taking it over.
-  if (needsClassesLevel(change) && contentOf(old.value) === 'placeholder') return entry
-  const { key, keeps } = change
-  const { value, version, pinned, entryClass } = entry
-  const deadline = keeps === 'pin' ? entry.deadline : ownDeadlineAt(old.deadline, old.value, 1)
-  if (keeps === 'deadline') return makeEntry(key, value, version, deadline, pinned, entryClass)
-  const keptClass = entryClass ?? classAfterEdit(old.entryClass)
-  return makeEntry(key, value, version, deadline, pinned || old.pinned, keptClass)
+  const { expiresAt, pinned, entryClass } = settingsAfterSet(
+    change,
+    { expiresAt: entry.deadline, pinned: entry.pinned, entryClass: entry.entryClass },
+    {
+      expiresAt: ownDeadlineAt(old.deadline, old.value, 1),
+      pinned: old.pinned,
+      entryClass: old.entryClass,
+      isPlaceholder: contentOf(old.value) === 'placeholder',
+    },
+  )
+  return makeEntry(change.key, entry.value, entry.version, expiresAt, pinned, entryClass)
 }
 
 /** The result omits the current value, because a client that needs it must read all keys of the transaction atomically anyway. */

@@ -4,7 +4,7 @@
 // - client/src: api/options.ts, api/set-body.ts, api/transact.ts, and dispatch/large-values.ts
 // - protocol/src: large-value-program.ts, and in section/ command-flags.ts, command-layout.ts, command-cursor.ts and transaction.ts
 // - state-machine/src/apply: apply-set.ts and execute.ts
-// - redis-commands/src: strings/native-values.ts
+// - redis-commands/src: native/large-values.ts, native/transactions.ts
 //
 // Its level goes into `noteCommand` (protocol/src/section/decode-section.ts). An older leader refuses a further argument of SETVALUE.
 import type { SetOptions } from '@quorate/client'

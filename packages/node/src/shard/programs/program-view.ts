@@ -15,6 +15,7 @@ import {
   encodeLimitError,
   isCollectionKey,
   type LargeProgramLimits,
+  LEVEL,
   limits,
   type ProgramEntry,
   programLimits,
@@ -48,13 +49,7 @@ export type PendingEntries = ReadonlyMap<string, ProgramEntry | null>
 
 export type ProgramSettings = Pick<
   ProgramHost,
-  | 'random'
-  | 'pageBytes'
-  | 'rowBytes'
-  | 'collectionBytesMax'
-  | 'clockLeadMs'
-  | 'lacksFieldExpiry'
-  | 'enabledEvents'
+  'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'clockLeadMs' | 'level' | 'enabledEvents'
 >
 
 /** What the runs of one batch share. */
@@ -86,7 +81,7 @@ export class ProgramView implements ProgramHost {
   readonly pageBytes: number
   readonly rowBytes: number
   readonly collectionBytesMax: number
-  readonly lacksFieldExpiry: boolean
+  readonly level: number
   readonly enabledEvents: number
   readonly large: LargeProgramHost | null
   /** The latest deadline of a field that the run has found expired, or 0. */
@@ -131,7 +126,7 @@ export class ProgramView implements ProgramHost {
     this.pageBytes = settings.pageBytes
     this.rowBytes = settings.rowBytes ?? limits.valueBytes
     this.collectionBytesMax = settings.collectionBytesMax
-    this.lacksFieldExpiry = settings.lacksFieldExpiry === true
+    this.level = settings.level ?? LEVEL
     this.enabledEvents = settings.enabledEvents ?? 0
     this.#rows = rows
     this.large = large ?? null

@@ -1,5 +1,5 @@
 // Program support for a shard's replica: writing programs, read-only programs, stored replies, and the garbage collector of collections.
-import { decodeStoredReplyRequest, FIELD_EXPIRY_LEVEL, limits, type ProgramAttempt } from '@quorate/protocol'
+import { decodeStoredReplyRequest, LEVEL, LEVEL_MIN, limits, type ProgramAttempt } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
 import { isAbandoned } from '../../base/read-waiter.ts'
@@ -65,7 +65,7 @@ export class ShardPrograms {
         ? Infinity
         : byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
       clockLeadMs: replica.clockLeadMs(),
-      lacksFieldExpiry: !host.hasLevel(FIELD_EXPIRY_LEVEL),
+      level: host.hasLevel(LEVEL) ? LEVEL : LEVEL_MIN,
       enabledEvents: deps.notifier.enabledEvents,
     })
     const replies = new ReplyTable({

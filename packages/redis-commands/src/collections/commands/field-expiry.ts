@@ -1,10 +1,10 @@
 // The commands that expire the fields of a hash.
-import { mapKeyOf } from '@quorate/protocol'
-import { unsupported } from '../../arguments.ts'
+import { mapKeyOf, REDIS_7_4_LEVEL } from '@quorate/protocol'
 import type { KeyCommand, KeyCommands } from '../../command.ts'
 import type { EventName } from '../../event-names.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 import { wallTimeOf } from '../../host.ts'
+import { requiringLevel } from '../../requiring-level.ts'
 import type { Unit } from '../../ttl.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import { RedisHash } from '../hash.ts'
@@ -138,17 +138,8 @@ const commands: KeyCommands = {
   ),
 }
 
-/** The refusal begins like that of an older Redis, because client libraries then fall back to other commands. */
-const requiringLevel = (name: string, command: KeyCommand): KeyCommand => ({
-  ...command,
-  run: (args, context) =>
-    context.host.lacksFieldExpiry === true
-      ? unsupported(
-          `ERR unknown command '${name}': the expiry of fields needs a finalized upgrade; upgrade all nodes, and run: quorate finalize-upgrade`,
-        )
-      : command.run(args, context),
-})
-
-export const fieldExpiryCommands: KeyCommands = Object.fromEntries(
-  Object.entries(commands).map(([name, command]) => [name, requiringLevel(name, command)]),
+export const fieldExpiryCommands: KeyCommands = requiringLevel(
+  commands,
+  REDIS_7_4_LEVEL,
+  'the expiry of fields',
 )

@@ -31,7 +31,7 @@ export interface LargeJob extends Pick<
   readonly seed: number
   readonly limits: LargeProgramLimits
   readonly collectionBytesMax: number
-  readonly lacksFieldExpiry: boolean
+  readonly level: number
   readonly enabledEvents: number
   /** If true, the worker need not ask for the caller's rights. */
   readonly mayUseAllKeys: boolean

@@ -72,7 +72,7 @@ export class JobRun {
         rowBytes,
         collectionBytesMax,
         clockLeadMs,
-        lacksFieldExpiry: job.lacksFieldExpiry,
+        level: job.level,
         enabledEvents,
       },
       large: { limits, entryClass: job.entryClass, listKeys: (prefix) => this.#shard.listKeys(prefix) },

@@ -1,6 +1,6 @@
 // Sends the programs of a batch in bundles, and sends alone what a bundle has not run (docs/internals/programs.md, "Bundles").
 //
-// When a bundle is sent again, its skipped programs keep their places, so a stored reply fits every attempt.
+// The Redis port sends the commands of its connections in this way, and the client its calls on collections. When a bundle is sent again, its skipped programs keep their places, so a stored reply fits every attempt.
 import {
   type BundledProgram,
   bundleLimits,
@@ -11,7 +11,6 @@ import {
   type Program,
   type ProgramResult,
   QuorateError,
-  type RawClient,
   REFUSED,
   type Refused,
   type SharedProgram,
@@ -31,12 +30,18 @@ export interface ProgramSequence {
   deadline?: Deadline
 }
 
+/** Runs a program or a bundle. `calls` has the sequences from which it was made. A program that is no bundle is the first of its sequence. */
+export interface BundleSender {
+  runProgram(bundle: SharedProgram, calls: readonly ProgramSequence[]): Promise<ProgramResult | Refused>
+  runProgram(program: Program, calls: readonly ProgramSequence[]): Promise<ProgramResult>
+}
+
 interface Deadline {
   hasPassed: boolean
 }
 
 /** A bundle ends before this size (1 MiB), which is half of what a node accepts. */
-const BUNDLE_BYTES_MAX = 1_048_576
+export const BUNDLE_BYTES_MAX = 1_048_576
 /** The framing of a program in a bundle. */
 const PROGRAM_BYTES = 7
 /** Each bundle has a deadline of its own, so a write that keeps waiting behind slow scripts needs another (rule 19). */
@@ -52,16 +57,12 @@ const bytesOf = ({ programs }: ProgramSequence): number =>
   programs.reduce((sum, { key, body }) => sum + PROGRAM_BYTES + key.length + body.length, 0)
 
 export class Bundles {
-  readonly #client: Pick<RawClient, 'runProgram'>
+  readonly #client: BundleSender
   readonly #timers: Timers
   readonly #requeue: (calls: readonly ProgramSequence[]) => void
 
   /** `requeue` gets the writing calls that the leader has not come to. */
-  constructor(
-    client: Pick<RawClient, 'runProgram'>,
-    timers: Timers,
-    requeue: (calls: readonly ProgramSequence[]) => void,
-  ) {
+  constructor(client: BundleSender, timers: Timers, requeue: (calls: readonly ProgramSequence[]) => void) {
     this.#client = client
     this.#timers = timers
     this.#requeue = requeue
@@ -81,8 +82,9 @@ export class Bundles {
   }
 
   /** `discardedUs` is the work of the program's run in a bundle that had no room for its result. */
-  #sendAlone({ programs: [first], resolve }: ProgramSequence, discardedUs = 0): Promise<void> {
-    return this.#client.runProgram(first).then(
+  #sendAlone(call: ProgramSequence, discardedUs = 0): Promise<void> {
+    const { programs, resolve } = call
+    return this.#client.runProgram(programs[0], [call]).then(
       (result) =>
         resolve([
           discardedUs === 0 ? result : { ...result, workUs: [(result.workUs?.[0] ?? 0) + discardedUs] },
@@ -96,7 +98,7 @@ export class Bundles {
     let results: BundleResults | Refused
     let workUs: ProgramResult['workUs']
     try {
-      const result = await this.#client.runProgram(bundleOf(calls, skipped))
+      const result = await this.#client.runProgram(bundleOf(calls, skipped), calls)
       if (result !== REFUSED) workUs = result.workUs
       results = resultsOf(result)
     } catch (error) {

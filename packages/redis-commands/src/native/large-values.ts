@@ -20,7 +20,7 @@ import { EMPTY_BUFFER, integerOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, TransactionAbort } from '../errors.ts'
-import { largeHeadOf, readLargeRange, wholeValueOf, writeValue } from './large-value.ts'
+import { largeHeadOf, readLargeRange, wholeValueOf, writeValue } from '../strings/large-value.ts'
 
 /** `GETVALUE key [header]`. The reply is described at `encodeLargeRead`. */
 function getValue([name = EMPTY_BUFFER, part]: readonly Buffer[], context: CommandContext): Reply {

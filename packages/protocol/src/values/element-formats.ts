@@ -1,0 +1,29 @@
+// Decodes the values in a native client's lists and hashes. A leader uses this too, so that it never pops a value that its client cannot read.
+
+/** A byte order mark stays in the text, as in a Redis client. */
+const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+function parseJson(bytes: Uint8Array): unknown {
+  const text = utf8.decode(bytes)
+  const value: unknown = JSON.parse(text)
+  // Redis clients store 64-bit ids as plain digits, which are valid JSON.
+  if (
+    typeof value === 'number' &&
+    !Number.isSafeInteger(value) &&
+    /^-?\d+$/.test(text) &&
+    String(value) !== text
+  )
+    throw new RangeError('a number would round this integer')
+  return value
+}
+
+/** Each function throws if the bytes do not have its format. */
+export const elementFormats: { json(bytes: Uint8Array): unknown; text(bytes: Uint8Array): string } = {
+  json: parseJson,
+  text: (bytes) => utf8.decode(bytes),
+}
+
+export type ElementFormat = keyof typeof elementFormats
+
+/** The code of the error with which `POPVALUE` leaves a value in its list. */
+export const UNREADABLE_ELEMENT = 'UNREADABLE'

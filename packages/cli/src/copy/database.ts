@@ -235,6 +235,11 @@ export class Database {
     return !(Number.parseInt(this.field('redis_version'), 10) >= 7)
   }
 
+  /** Whether deadlines are read as times to live. An absolute time means nothing if its server does not tell its clock. */
+  get readsTtls(): boolean {
+    return this.isBeforeRedis7 || this.clockLeadsMs.length < this.#primaries.length
+  }
+
   /** Returns a field of the first primary's INFO, or an empty string. */
   field(name: string): string {
     return this.#infos[0]?.get(name) ?? ''

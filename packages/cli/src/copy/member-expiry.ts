@@ -20,8 +20,11 @@ export async function readDeadlines(
   { members }: ValuePage,
 ): Promise<(number | null)[] | null> {
   const names = members.map(([name = '']) => name)
-  if (type === 'hash' && (await refusalOfFieldExpiry(server, key)) === null)
-    return deadlinesOf(textsOf(await server.send(['HPEXPIRETIME', key, ...fieldsArguments(names)])), Number)
+  if (type === 'hash' && (await refusalOfFieldExpiry(server, key)) === null) {
+    const isRelative = server.clockLeadMs === null
+    const reply = await server.send([isRelative ? 'HPTTL' : 'HPEXPIRETIME', key, ...fieldsArguments(names)])
+    return deadlinesOf(textsOf(reply), (ms) => (isRelative ? server.now() + ms : ms))
+  }
   // Dragonfly has this command instead, which tells the seconds that are left.
   if (server.isQuorate || (await refusalOf(server, ['FIELDTTL', key, 'field'])) !== null) return null
   const replies = await server.pipeline(names.map((name) => ['FIELDTTL', key, name]))

@@ -118,8 +118,8 @@ function plan(
 /** The type of a missing key is `none`. */
 export type Header = readonly [type: string, deadline: number | null]
 
-export const deadlineCommand = ({ isBeforeRedis7 }: Database, key: string): RespCommand => [
-  isBeforeRedis7 ? 'PTTL' : 'PEXPIRETIME',
+export const deadlineCommand = ({ readsTtls }: Database, key: string): RespCommand => [
+  readsTtls ? 'PTTL' : 'PEXPIRETIME',
   key,
 ]
 
@@ -140,7 +140,7 @@ export function headerOf(database: Database, [type, reply]: readonly RespReply[]
 export function deadlineOf(database: Database, reply: RespReply | undefined): number | null | undefined {
   const time = Number(textOf(reply))
   if (time < 0) return time === -1 ? null : undefined
-  return Math.min(time + (database.isBeforeRedis7 ? database.nodeOf('').now() : 0), Number.MAX_SAFE_INTEGER)
+  return Math.min(time + (database.readsTtls ? database.nodeOf('').now() : 0), Number.MAX_SAFE_INTEGER)
 }
 
 /** Returns true if the key may have expired at either server. `server` may be either, because their clocks are close. */

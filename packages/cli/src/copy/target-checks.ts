@@ -18,7 +18,7 @@ const administrative = new Set(
   psync replconf replicaof restore-asking save shutdown slaveof slowlog sync trimslots`.split(/\s+/),
 )
 /** Client libraries send the first when they connect, and ignore an error. An earlier copy or check has sent the others. */
-const optional = new Set(['client|setinfo', 'fieldttl', 'function|list', 'hpexpiretime'])
+const optional = new Set(['client|setinfo', 'fieldttl', 'function|list', 'hpexpiretime', 'hpttl'])
 /** The usual commands that need all their keys in one slot. */
 const MULTI_KEY = /^(?:eval|rename|b?rpoplpush|b?lmove|smove|watch|[sz](?:union|inter|diff))/
 const PREFIX = 'cmdstat_'
@@ -28,12 +28,16 @@ const CLOCK_SKEW_MS_MAX = 3_000
 
 /** Deadlines are absolute, so a target with another time would drop keys early, or keep them too long. */
 export function checkClocks(source: Database, target: Database): void {
-  const skews = source.clockLeadsMs.flatMap((one) => target.clockLeadsMs.map((other) => other - one))
+  // The deadlines of a source that does not tell its time are on the clock of this machine.
+  const isSecret = source.clockLeadsMs.length === 0
+  const skews = (isSecret ? [0] : source.clockLeadsMs).flatMap((one) =>
+    target.clockLeadsMs.map((other) => other - one),
+  )
   const skew = skews.find((ms) => Math.abs(ms) > CLOCK_SKEW_MS_MAX)
   if (skew === undefined) return
   throw new HintedError(
-    `the target's clock is ${humanDuration(Math.abs(skew))} ${skew > 0 ? 'ahead of' : 'behind'} the source's, so keys would expire at the wrong time`,
-    'synchronize the clocks of both servers, such as with NTP, and run the command again',
+    `the target's clock is ${humanDuration(Math.abs(skew))} ${skew > 0 ? 'ahead of' : 'behind'} ${isSecret ? "this machine's" : "the source's"}, so keys would expire at the wrong time`,
+    'synchronize the two clocks, such as with NTP, and run the command again',
   )
 }
 

@@ -79,6 +79,28 @@ test('a hash whose last field expires while it is written still replaces the old
   expect(await target.db(0).exists('key')).toBe(0)
 })
 
+test('a hash that Redis keeps with only expired fields replaces the old one too', async () => {
+  await Promise.all([source.db(0).hset('key', 'new', 1), target.db(0).hset('key', 'old', 1)])
+  const from = await startProxy(source.port, { HSCAN: () => ['0', []] })
+  expect(await copyFrom(from, '--replace')).toMatchObject({ code: 0, refusals: [] })
+  expect(await target.db(0).exists('key')).toBe(0)
+})
+
+test('keys and fields keep their times to live if the source has a wrong clock, and does not tell it', async () => {
+  await source.db(0).hset('key', 'f', 1)
+  await Promise.all([expire(source, 'key', 'f'), source.db(0).set('plain', 1, 'PXAT', LATER)])
+  const from = await startProxy(source.port, {
+    TIME: () => new KeyError('NOPERM'),
+    PEXPIRETIME: async (_, forward) => ((await forward()) === '-1' ? '-1' : '1000'),
+    HPEXPIRETIME: () => ['1000'],
+  })
+  expect(await copyFrom(from)).toMatchObject({ code: 0, copied: 2, identical: 2 })
+  expect([await target.db(0).pexpiretime('plain'), await deadlinesOf('key', 'f')]).toEqual([
+    near(LATER),
+    [near(LATER)],
+  ])
+})
+
 test('a field that expires just after it was listed differs from one that stays in the target', async () => {
   await Promise.all([source, target].map((end) => end.db(0).hset('key', 'f0', 1, 'f1', 1)))
   const from = await startProxy(source.port, {

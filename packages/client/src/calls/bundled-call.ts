@@ -3,7 +3,7 @@
 //
 // A bundled call has the user's deadline and the places in the queues of its keys. Its carrier has the attempts and the sequence number.
 import { bundleLimits, type GroupId, type Outcome, type Program, type Reply, slotOf } from '@quorate/protocol'
-import { BUNDLE_BYTES_MAX } from '../bundles/bundles.ts'
+import { BUNDLE_BYTES_MAX } from '../bundles.ts'
 import type { Topology } from '../route/topology.ts'
 import { Call } from './call.ts'
 import type { ProgramOperation } from './operation-body.ts'

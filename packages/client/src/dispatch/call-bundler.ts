@@ -10,7 +10,7 @@ import {
   QuorateError,
   type Reply,
 } from '@quorate/protocol'
-import { Bundles, type BundleSender, type ProgramEnd, type ProgramSequence } from '../bundles/bundles.ts'
+import { Bundles, type BundleSender, type ProgramEnd, type ProgramSequence } from '../bundles.ts'
 import {
   type BundledCall,
   type BundledCallOwner,

@@ -23,6 +23,15 @@ export const pages = [
     first: ['KeyspaceOptions', 'Keyspace'],
   },
   {
+    name: 'collections',
+    entry: 'index',
+    from: /\/api\/collections\.ts#/,
+    title: 'Collections',
+    guide: 'collections',
+    covers: 'sorted sets, lists, hashes and sets',
+    first: ['Collections', 'CollectionOf', 'SortedSet', 'List', 'Hash', 'StringSet'],
+  },
+  {
     name: 'cluster',
     entry: 'index',
     from: /\/api\/(?:admin|cluster)\.ts#(?!ClientEvents|Listener)|\/observe\/|#OperationEvent|^protocol\/(?!.*errors\.ts)/,
@@ -34,7 +43,7 @@ export const pages = [
   {
     name: 'options',
     entry: 'index',
-    from: /\/api\/(?!cache|cluster|duration).*#(?!(?:ConnectOptions|Key)$)/,
+    from: /\/api\/(?!cache|cluster|collections|duration).*#(?!(?:ConnectOptions|Key)$)/,
     title: 'Options and results',
     guide: 'client',
     covers: 'what reads, writes, loaders, tags, locks, rate limits and watches take and return',

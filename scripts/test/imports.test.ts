@@ -110,6 +110,9 @@ test('the package table in docs/internals/architecture.md matches the import tab
   expect(Object.fromEntries(rows)).toEqual(Object.fromEntries(expected))
 })
 
+const isBundling = (name: string, from: string): boolean =>
+  name === 'redis' && from === '@quorate/client/bundles'
+
 test.each(names)(
   '%s imports only the packages that the import table allows, and only by package name',
   (name) => {
@@ -118,7 +121,7 @@ test.each(names)(
       if (match === null) return from.startsWith('../') && path.posix.normalize(from).includes('packages')
       const [, imported = '', deep] = match
       if (!allowed[name]?.includes(imported)) return true
-      if (deep !== (name === 'dashboard' ? '/browser' : undefined)) return true
+      if (deep !== (name === 'dashboard' ? '/browser' : undefined) && !isBundling(name, from)) return true
       return !typeOnly && (typesOnly[name] ?? []).includes(imported)
     })
     expect(wrong).toEqual([])
@@ -154,7 +157,7 @@ test.each(names)(
 test.each(names)('the tests of %s use deep imports only for conformance suites', (name) => {
   const deep = importsOf(name, 'test').filter(({ from }) => {
     const match = ours.exec(from)
-    return match?.[2] !== undefined && match[2] !== '/conformance'
+    return match?.[2] !== undefined && match[2] !== '/conformance' && !isBundling(name, from)
   })
   expect(deep).toEqual([])
 })

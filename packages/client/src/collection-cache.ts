@@ -124,7 +124,12 @@ class DirectRunner implements CollectionRunner {
         if (kind !== 'read') ConflictGuard.checkWrite(this.#options.transactions, this.#keys[0])
         const isTransaction = commands.length > 1
         const body = encodeProgram({ commands, isTransaction, abortsOnError: isTransaction }, true)
-        const operation = { body, isReadOnly: kind === 'read', keys: this.#keys }
+        const operation = {
+          body,
+          isReadOnly: kind === 'read',
+          isAddition: kind === 'addition',
+          keys: this.#keys,
+        }
         const [reply] = await this.#options.operations.runProgram(
           operation,
           (options ?? none) as OperationOptions<Duration>,

@@ -10,6 +10,8 @@ export const BATCH_WINDOW_BYTES = 524_288
 /** The range of the limit on a client's unanswered writes to one shard: from one log entry to what a leader may have uncommitted. */
 export const WRITE_WINDOW_BYTES_MIN = 1_048_576
 export const WRITE_WINDOW_BYTES_MAX = 4_194_304
+/** A call on a collection counts this much more there, because even the smallest program costs its leader tens of microseconds. */
+export const PROGRAM_ROOM_BYTES = 256
 /** That limit shrinks while writes take this many ms, so that a write that starts late can still be answered in time. */
 export const WRITE_SLOW_MS = 800
 /** After its `timeout` divided by this, a call checks whether another attempt could help (docs/internals/sessions.md, "Retries"). */

@@ -41,7 +41,8 @@ export function inheritClass(row: Row): void {
   if (row.earlierClass === 'kept' && row.written?.value === row.earlierValue) row.entryClass ??= 'keptIfSmall'
 }
 
-export function effectsOf(changed: readonly Row[]): Effect[] {
+/** Throws for an entry that would have expired at `now`, which only a head that a client has made up can cause. */
+export function effectsOf(changed: readonly Row[], now: number): Effect[] {
   const effects: Effect[] = []
   for (const row of changed) {
     const { key, stored, written = null } = row
@@ -53,6 +54,8 @@ export function effectsOf(changed: readonly Row[]): Effect[] {
     const plain = plainValueOf(written.value)
     const head = plain.type === 'bytes' ? withOwnDeadline(written.expiresAt, plain.bytes) : null
     const expiresAt = head?.deadline ?? written.expiresAt
+    if (head !== null && expiresAt !== 0 && expiresAt <= now)
+      throw new Error('the value is the head of an expired hash')
     // Each written row has an effect, even if it ends with the bytes and the deadline that it had, because WATCH sees only a new version.
     // Values are compared by identity, so only a row whose value was never replaced gets the short effect.
     if (head === null && written.value === stored?.value && pinned === stored.pinned)

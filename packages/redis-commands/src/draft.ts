@@ -384,7 +384,7 @@ export class Draft {
   }
 
   effects(): Effect[] {
-    const effects = effectsOf(this.#changed)
+    const effects = effectsOf(this.#changed, this.#host.now)
     return this.#flushed === null ? effects : [{ op: 'flush', key: this.#flushed }, ...effects]
   }
 

@@ -122,7 +122,7 @@ export interface ProgramOutcome<Reply = Uint8Array> {
   readonly work: number
   /** The hits and misses of the commands that have a reply. Whoever passes that reply on counts them. */
   readonly lookups?: Lookups
-  /** True if every command has run, and no message has receivers. Only then may a program of the same bundle follow this one. */
+  /** True if every command has run and no message has receivers, or if `abortsOnError` has ended the program. Only then may a program of the same bundle follow this one. */
   readonly isComplete?: boolean
   /** Asks the leader to hold a read-only program until one of the keys that it read changes. */
   readonly blocks?: true

@@ -237,7 +237,11 @@ export class Database {
 
   /** Whether deadlines are read as times to live. An absolute time means nothing if its server does not tell its clock. */
   get readsTtls(): boolean {
-    return this.isBeforeRedis7 || this.clockLeadsMs.length < this.#primaries.length
+    return this.isBeforeRedis7 || this.hidesClock
+  }
+
+  get hidesClock(): boolean {
+    return this.clockLeadsMs.length < this.#primaries.length
   }
 
   /** Returns a field of the first primary's INFO, or an empty string. */

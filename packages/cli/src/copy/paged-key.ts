@@ -30,7 +30,8 @@ export async function* pagesOf(described: SourceKey): AsyncGenerator<SourcePage>
   }
   // A hash shrinks when a field expires, and HLEN can still count that field. A scan returns all fields that stay, unless the key goes.
   if (type === 'string' || (type === 'hash' && length <= count)) return
-  if (hasDeadlines && (await source.send(['EXISTS', key])) === '1') return
+  if ((hasDeadlines || (type === 'hash' && members === 0)) && (await source.send(['EXISTS', key])) === '1')
+    return
   // A stream from an old RDB file can report more entries than it has.
   if (type !== 'stream' && (members < length || members === 0)) throw changedWhileRead()
   const isWhole = pages <= 1 && members === length

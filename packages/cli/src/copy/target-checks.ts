@@ -29,14 +29,13 @@ const CLOCK_SKEW_MS_MAX = 3_000
 /** Deadlines are absolute, so a target with another time would drop keys early, or keep them too long. */
 export function checkClocks(source: Database, target: Database): void {
   // The deadlines of a source that does not tell its time are on the clock of this machine.
-  const isSecret = source.clockLeadsMs.length === 0
-  const skews = (isSecret ? [0] : source.clockLeadsMs).flatMap((one) =>
+  const skews = [...source.clockLeadsMs, ...(source.hidesClock ? [0] : [])].flatMap((one) =>
     target.clockLeadsMs.map((other) => other - one),
   )
   const skew = skews.find((ms) => Math.abs(ms) > CLOCK_SKEW_MS_MAX)
   if (skew === undefined) return
   throw new HintedError(
-    `the target's clock is ${humanDuration(Math.abs(skew))} ${skew > 0 ? 'ahead of' : 'behind'} ${isSecret ? "this machine's" : "the source's"}, so keys would expire at the wrong time`,
+    `the target's clock is ${humanDuration(Math.abs(skew))} ${skew > 0 ? 'ahead of' : 'behind'} ${source.hidesClock ? "this machine's" : "the source's"}, so keys would expire at the wrong time`,
     'synchronize the two clocks, such as with NTP, and run the command again',
   )
 }

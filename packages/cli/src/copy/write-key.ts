@@ -47,7 +47,7 @@ export async function writeKey(
     await temporary.delete()
     const isGone = error instanceof TemporaryKeyGone || error.isGeneric(/no such key/i)
     // The hash has gone with its last field, and would have done so just after the rename too.
-    if (isGone && isRead && replaces && (await hasOnlyExpiringFields(described, lastDeadline)))
+    if (isGone && isRead && replaces && hasOnlyExpiringFields(described, lastDeadline))
       await target.nodeOf(described.key).send(['DEL', described.key])
     // The repeat of a rename that had succeeded finds no temporary key either.
     if (isGone && (await differenceOf(described, target)) === null) return bytes
@@ -55,14 +55,9 @@ export async function writeKey(
   }
 }
 
-/** `lastDeadline` is 0 if no field was read. Redis keeps a hash whose fields have all expired until its next active expiry, and lists none. */
-async function hasOnlyExpiringFields(
-  { source, key, type }: SourceKey,
-  lastDeadline: number,
-): Promise<boolean> {
-  if (lastDeadline > 0) return isExpiring(lastDeadline, source)
-  return type === 'hash' && (await source.send(['TYPE', key])) === 'hash'
-}
+/** `lastDeadline` is 0 if no live field was read. Redis keeps a hash whose fields have all expired for a while, and lists none of them. */
+const hasOnlyExpiringFields = ({ source, type }: SourceKey, lastDeadline: number): boolean =>
+  type === 'hash' && isExpiring(lastDeadline, source)
 
 class TemporaryKey {
   #name: string

@@ -66,7 +66,7 @@ export interface ScoreRangeOptions<Time extends Duration = number> extends RankO
   readonly limit?: number | undefined
 }
 
-/** Distinct strings in the order of their scores, lowest first. Members with equal scores are in the order of their bytes. */
+/** Distinct strings in the order of their scores, lowest first. Members with equal scores are in the order of their bytes. An iteration yields a member whose score changes at most once, and keeps the members in memory for that. */
 export interface SortedSet extends CollectionOf<MemberWithScore> {
   /** Adds the member, or changes its score. Resolves with true if it is new. */
   add(member: string, score: number, options?: OperationOptions<Duration>): Promise<boolean>
@@ -164,7 +164,7 @@ type ChangeName =
 
 /**
  * A collection as a transaction's function uses it. Its reads are those of the collection. Its changes return nothing, because they are
- * made at the commit. A list has no `shift` and `pop`: read with `range`, and then `trim`.
+ * made at the commit. A list has no `shift` and `pop`: read with `range`, and then `trim`. Only `transaction` itself takes a `timeout`, a `signal` and an `observer`.
  */
 export type InTransaction<Type> = {
   readonly [Name in Exclude<keyof Type, 'pop' | 'shift'>]: Name extends ChangeName

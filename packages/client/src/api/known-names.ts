@@ -51,7 +51,7 @@ export const CALL_OPTION_NAMES = [
   'window',
 ] as const
 
-/** The options of ordered ranges. A call without a range ignores them, because records that programs pass as options have such fields. */
+/** The options of ordered ranges. A call on single keys ignores them, because records that programs pass as options have such fields. */
 export const RANGE_OPTION_NAMES = ['after', 'before', 'reverse'] as const
 
 export type CallOption = (typeof CALL_OPTION_NAMES | typeof RANGE_OPTION_NAMES)[number]

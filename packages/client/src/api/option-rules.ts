@@ -97,16 +97,22 @@ interface OptionRule {
   readonly advice: ReadonlyMap<string, string>
   /** The hint for a key or a number in place of the options. */
   readonly usage: string
+  /** True if the call refuses every other name too. */
+  readonly isStrict: boolean
 }
 
 interface RuleSettings {
-  readonly advice?: readonly (readonly [names: readonly CallOption[], hint: string])[]
+  readonly advice?: readonly (readonly [names: readonly string[], hint: string])[]
   readonly usage?: string
   /** True if the call takes a `ttl`. Then `maxAge` is another library's name for it, and otherwise the option of reads. */
   readonly takesTtl?: true
+  readonly isStrict?: true
 }
 
-function rule(names: readonly CallOption[], { advice = [], usage, takesTtl }: RuleSettings = {}): OptionRule {
+function rule(
+  names: readonly CallOption[],
+  { advice = [], usage, takesTtl, isStrict }: RuleSettings = {},
+): OptionRule {
   const accepted = new Set<string>(names)
   if (takesTtl) accepted.add('ttl').delete('maxAge')
   const example = takesTtl ? "{ ttl: '10m' }" : "{ timeout: '1s' }"
@@ -115,6 +121,7 @@ function rule(names: readonly CallOption[], { advice = [], usage, takesTtl }: Ru
     recent: [],
     advice: new Map(advice.flatMap(([refused, hint]) => refused.map((name) => [name, hint] as const))),
     usage: usage ?? `pass an object, such as ${example}`,
+    isStrict: isStrict === true,
   }
 }
 
@@ -136,29 +143,40 @@ const GET = rule([...ON_ENTRY, ...OF_WRITES], { usage: GET_USAGE })
 const SET = rule([...ON_ENTRY, ...ANY_WRITE], { takesTtl: true })
 const INQUIRY = rule([...OPERATION, ...READING, ...OF_WRITES])
 const REDATING = rule([...ON_ENTRY, ...CONDITIONS], { advice: KEEPS })
-const CLEAR = rule(REMOVAL, { advice: [[['tags'], 'to end the entries of some tags, use invalidate']] })
+const BOUNDS = ['after', 'before'] as const
+const CLEAR = rule(REMOVAL, {
+  advice: [
+    [['tags'], 'to end the entries of some tags, use invalidate'],
+    [BOUNDS, 'scan the range, and pass its keys to delMany'],
+  ],
+})
 const CHANGE_WITHOUT_VALUE = rule([...CHANGE, ...STORING])
 const OPENING = {
   takesTtl: true,
+  isStrict: true,
   advice: [
     [OPERATION, 'pass it to each call'],
     [['evict'], 'to keep a collection from being evicted, put it into a database'],
     [['codec'], 'members are strings'],
+    [['classes', 'bytes'], "pass it to keyspace, and open the collection there with { codec: 'msgpack' }"],
   ],
 } as const
 const OF_STRINGS = rule(READING, OPENING)
 const OF_VALUES = rule([...READING, 'codec'], OPENING)
 
+/** These rules are strict, because `push(one, other)` would lose a value, and `{ rev: true }` would give the other end. */
 const onCollection = (...own: CallOption[]): OptionRule =>
   rule([...OPERATION, ...READING, ...own], {
+    isStrict: true,
     advice: [
+      [['rev', 'REV', 'reversed'], 'rank and the ranges of a sortedSet take "reverse"'],
       [['ttl', 'codec'], "pass it where you open the collection, as in cache.list(key, { ttl: '1h' })"],
-      [CONDITIONS, 'read and write in a transaction'],
+      [[...CONDITIONS, 'gt', 'lt'], 'read and write in a transaction'],
       [
         ['reverse'],
         'only rank and the ranges of a sortedSet take it; negative indexes count from the end of a list',
       ],
-      [['after', 'before', 'limit'], 'use range, or rangeByScore of a sortedSet'],
+      [[...BOUNDS, 'limit', 'offset', 'byScore'], 'use range, or rangeByScore of a sortedSet'],
     ],
     usage: 'to pass several elements, use addMany, pushMany, setMany or getMany',
   })
@@ -171,6 +189,10 @@ const optionRules: Readonly<Record<CheckedCall, OptionRule>> = {
   scan: rule([...OPERATION, ...ON_RANGE, 'limit', 'slots', 'after', 'before'], {
     advice: [
       [['reverse'], 'a scan goes only forwards; keep what you read backwards in a list or a sortedSet'],
+      [
+        ['start', 'startAfter', 'end', 'gt', 'gte', 'lt', 'lte'],
+        'use "after" and "before", which exclude their keys',
+      ],
     ],
   }),
   sortedSet: OF_STRINGS,
@@ -184,7 +206,7 @@ const optionRules: Readonly<Record<CheckedCall, OptionRule>> = {
   watch: rule([...ON_RANGE, 'signal', 'observer', 'current', 'cursor', 'renewals'], {
     advice: [
       [['timeout'], 'to end a watch after some time, pass signal: AbortSignal.timeout(ms)'],
-      [['since'], 'to resume a watch, pass its cursor'],
+      [['since', ...BOUNDS], 'to resume a watch, pass its cursor'],
     ],
   }),
   'the target of watch': rule(['key', 'prefix'], {
@@ -316,11 +338,13 @@ const notAnObject = (options: unknown, call: string, usage: string): QuorateErro
 
 function refusalOfField(given: Fields, name: string, call: CheckedCall): QuorateError | null {
   if (asksForNothing(given, name)) return null
-  const { accepted, advice } = optionRules[call]
+  const { accepted, advice, usage, isStrict } = optionRules[call]
   const own = name === 'maxAge' && !accepted.has('ttl') ? undefined : foreignNames.get(name)
   if (own === undefined) {
     if (CALL_OPTIONS.has(name) || advice.has(name))
       return argumentInvalid(`${call} cannot obey the option "${name}"`, advice.get(name) ?? placeOf(name))
+    // The name may be a field of a value, which a message must not show.
+    if (isStrict) return argumentInvalid(`${call} got an option that it does not know`, usage)
     warnOfIgnoredOption(given, name)
     return null
   }

@@ -1,11 +1,13 @@
 // The calls on collections, and the calls that send them, alone or in a bundle (docs/internals/sessions.md, "Calls on collections"). The
 // two classes reference each other, so they are in one file.
 //
-// A bundled call has the user's deadline and the places in the queues of its keys. Its carrier has the attempts and the sequence number.
+// A bundled call has the user's deadline, the places in the queues of its keys, and its room in the write window. Its carrier has the attempts and the sequence number.
 import { bundleLimits, type GroupId, type Outcome, type Program, type Reply, slotOf } from '@quorate/protocol'
 import { BUNDLE_BYTES_MAX } from '../bundles.ts'
+import { PROGRAM_ROOM_BYTES } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
 import { Call } from './call.ts'
+import type { KeyQueue } from './key-queue.ts'
 import type { ProgramOperation } from './operation-body.ts'
 import type { AppliedAnswer, CallResult, Failure } from './outcome.ts'
 import { ProgramCall, type Sharing } from './program-call.ts'
@@ -13,6 +15,8 @@ import { ProgramCall, type Sharing } from './program-call.ts'
 export interface BundledCallOwner {
   /** The call need not wait for an earlier one any more, or may follow it in its series. */
   enqueue(call: BundledCall): void
+  /** A write in this queue has timed out. */
+  missed(queue: KeyQueue<Call>, timeoutMs: number): void
   /** All calls that the carrier sends have ended. */
   abort(carrier: CarrierCall): void
 }
@@ -26,6 +30,8 @@ export interface CallSeries {
 export class BundledCall extends Call {
   readonly operation: ProgramOperation
   readonly slot: number
+  /** The queue in which a write has its first place. Unlike `place`, it stays after the call's end. */
+  queue: KeyQueue<Call> | null = null
   /** True once the program has exceeded the limits of an ordinary one. */
   isLarge = false
   /** Set from `enqueue` until the end of that turn. */
@@ -47,6 +53,7 @@ export class BundledCall extends Call {
     super('program', now, timeoutMs)
     this.operation = operation
     this.slot = slotOf(operation.keys[0])
+    this.length = this.bytes + PROGRAM_ROOM_BYTES
     this.#owner = owner
     this.#ended = ended
   }
@@ -61,6 +68,10 @@ export class BundledCall extends Call {
 
   override get keys(): readonly Uint8Array[] {
     return this.operation.keys
+  }
+
+  override get needsRoom(): boolean {
+    return true
   }
 
   get bytes(): number {
@@ -97,13 +108,15 @@ export class BundledCall extends Call {
   }
 
   failed(failure: Failure, outcome: Outcome): void {
-    const { carrier } = this
+    const { carrier, queue } = this
+    if (queue !== null && failure.code === 'TIMEOUT') this.#owner.missed(queue, this.timeoutMs)
     if (carrier !== null && (carrier.waiting -= 1) === 0) this.#owner.abort(carrier)
     this.#ended({ failure, outcome })
   }
 }
 
 export class CarrierCall extends ProgramCall {
+  readonly isCarrier = true
   /** The calls that had not ended when the carrier began. Invariant: at least one. */
   readonly calls: readonly BundledCall[]
   /** The number of those that have not failed. */
@@ -122,7 +135,11 @@ export class CarrierCall extends ProgramCall {
     this.calls = calls
     this.waiting = calls.length
     this.deadlineAt = this.#nextDeadline(now) ?? now
-    for (const call of calls) call.carrier = this
+    for (const call of calls) {
+      call.carrier = this
+      // The write window adapts to the bytes that were answered.
+      this.length += call.length
+    }
   }
 
   /** A call can end while its bundle waits in a link, and it must then not be sent. */

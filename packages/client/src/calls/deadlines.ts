@@ -155,7 +155,7 @@ export class Deadlines {
     for (const call of this.calls())
       if (
         call.turn === turn &&
-        call.attempts === 0 &&
+        call.sent.attempts === 0 &&
         (call.kind === 'read' || call.abortCheck === undefined)
       )
         this.#postpone(call, delayMs)

@@ -106,7 +106,7 @@ export class Drafts {
   /** Moves the draft of a waiting call into its own chunk. Otherwise one stuck operation would pin a whole shared chunk. */
   isolate(owner: DraftOwner): void {
     const { chunk, length } = owner
-    if (length === 0 || chunk.capacity === length) return
+    if (chunk === NO_DRAFT.chunk || chunk.capacity === length) return
     const alone = new DraftChunk(length)
     alone.copy(owner)
     alone.live = 1

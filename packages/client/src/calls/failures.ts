@@ -21,6 +21,11 @@ export const behindEarlierCall: Failure = {
   code: 'TIMEOUT',
   message: `${timedOut.message} while the call waited for this client's earlier call on its key`,
 }
+export const behindBusyKey: Failure = {
+  code: 'OVERLOADED',
+  message: "the write has waited for most of its timeout behind this client's earlier writes of its key",
+  hint: 'nothing happened: write less to this key, or more in each call, as with addMany',
+}
 /** Like `windowFull`, while the shard was answering. The cause lets `isWriteRefused` tell that from an outage. */
 export const windowBusy = (): Failure => ({
   ...windowFull,
@@ -126,7 +131,7 @@ function hintFor(failure: Failure, outcome: Outcome): string {
   if (outcome === 'unknown')
     return `the write may have happened, or may still happen up to ${limits.clockSkewMs} ms after the deadline: wait that long, then read the key to check`
   if (failure.reason !== undefined) return overloadReasons[failure.reason].advice
-  return hints.get(failure.code) ?? 'nothing happened: it is safe to try again'
+  return failure.hint ?? hints.get(failure.code) ?? 'nothing happened: it is safe to try again'
 }
 
 const hints: ReadonlyMap<ErrorCode, string> = new Map([

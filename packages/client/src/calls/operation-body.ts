@@ -34,6 +34,8 @@ export interface ProgramOperation {
   /** A body with the flag `hasMainThreadBudget`. */
   readonly body: Uint8Array
   readonly isReadOnly: boolean
+  /** True if the program only adds to a collection, so that a full shard would probably refuse it. */
+  readonly isAddition?: boolean
   /** The keys that the program reads, or else changes. They are in one slot, and nobody modifies the arrays. */
   readonly keys: readonly [Uint8Array, ...Uint8Array[]]
   /** The keys on which a writing program has a condition. They may be among `keys` too. */

@@ -22,6 +22,8 @@ export interface Failure {
   readonly reason?: OverloadReason | undefined
   readonly message: string
   readonly cause?: unknown
+  /** Replaces the usual hint of the code if the outcome is `not-done`. */
+  readonly hint?: string | undefined
   /** The message of a later, less informative failure at another node. */
   readonly elsewhere?: string
 }

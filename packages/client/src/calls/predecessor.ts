@@ -52,7 +52,7 @@ export function verdictFor(call: Call, first: Write, route: Route, now: number):
   }
   const earlier = nearest?.call ?? null
   if (nearest === null || earlier === null) return fence ?? free
-  if (call.session === null && joinsSameQueue(call, earlier, route.group)) return free
+  if (!hasRoom(call) && joinsSameQueue(call, earlier, route.group)) return free
   if (call instanceof BundledCall && nearest === first.previous && call.seriesToJoin() !== null) return free
   const { session } = earlier
   if (session === null || (fence?.session ?? session) !== session || !canFollow(call, earlier, route))
@@ -71,6 +71,8 @@ const canAcknowledge = (
   wanted: Session = session,
 ): boolean =>
   session.id.group === group && !session.expired && session.ackedUpTo >= sequence && wanted === session
+
+const hasRoom = ({ window, queueEntry }: Call): boolean => window !== null && queueEntry === null
 
 /** Whether the write will wait behind the earlier one in their shard's window. Holding it would cost a further pass through that queue. */
 const joinsSameQueue = (call: Call, { queueEntry, window }: Call, group: GroupId): boolean =>

@@ -15,7 +15,7 @@ import type { AppliedAnswer, CallResult, Failure } from './outcome.ts'
 import { retryActionFor } from './retry-policy.ts'
 
 const noBytes = new Uint8Array(0)
-const uncheckedRetry: Failure = {
+export const uncheckedRetry: Failure = {
   code: 'VALUE_TOO_LARGE',
   message:
     "the command is too large for the memory of its shard's new leader, but the previous leader may have executed it",
@@ -110,10 +110,12 @@ export class ProgramCall extends Call {
     return topology.groupOf(this.#slot)
   }
 
+  /** A leader that lacks the memory for the body answers at position zero, without looking for an earlier attempt. */
+  isUncheckedRetry({ position }: AppliedAnswer): boolean {
+    return this.needsFragments && this.kind === 'write' && this.openAttempts > 1 && position.t === 0
+  }
+
   applied(answer: AppliedAnswer, group: GroupId): void {
-    // A leader that lacks the memory for the body answers at position zero, without looking for an earlier attempt.
-    if (this.needsFragments && this.kind === 'write' && this.openAttempts > 1 && answer.position.t === 0)
-      return this.failed(uncheckedRetry, 'unknown')
     this.#ended({ answer, group })
   }
 

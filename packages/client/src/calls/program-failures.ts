@@ -26,23 +26,41 @@ const codes: readonly (readonly [RegExp, ErrorCode])[] = [
   [/^WRONGTYPE/, 'WRONG_TYPE'],
   // A leader of 0.12.0 knows neither the internal commands nor the flag `abortsOnError`.
   [/^ERR (unknown command|the leader could not run the command: BadFrameError)/, 'MIXED_VERSIONS'],
+  [/^OOM the shard keeps too many large replies/, 'OVERLOADED'],
   [/^OOM|\(limit: |too much at once/, 'VALUE_TOO_LARGE'],
   [/not an integer|not a number/, 'NOT_A_NUMBER'],
   [/would overflow/, 'OVERFLOW'],
   [/reserved for the pages/, 'KEY_INVALID'],
 ]
 
-/** Converts a Redis error. The command has changed nothing. */
+/** Whether the error takes the place of a stored reply that has expired. After any other, the command has changed nothing. */
+export const isLostReply = ({ text }: ErrorReply): boolean => text.startsWith('ERR the command was executed')
+
+/** Converts a Redis error. */
 export function failureOfReply(reply: ErrorReply): Failure {
   const text = Buffer.from(reply.text, 'latin1').toString()
   const code = codes.find(([pattern]) => pattern.test(text))?.[1] ?? 'VALUE_INVALID'
   const message = text
     .replace(/^[A-Z]+ /, '')
     .replace('the command, script or transaction', 'the operation')
-    .replace(
-      'use a smaller range or count, or HSCAN, SSCAN or ZSCAN',
-      'read a smaller range, or iterate with for await',
-    )
+    .replace('HSCAN, SSCAN or ZSCAN', 'for await')
+    .replace('the --redis port', 'a database')
   // The reply quotes the whole key, which a message must not show.
   return { code, message: code === 'NOT_ALLOWED' ? message.replace(/ ".*"/s, '') : message }
+}
+
+const collectionHints: Partial<Readonly<Record<ErrorCode, string>>> = {
+  WRONG_TYPE:
+    'read a plain value with get, and open a collection with the method of its type: sortedSet, list, hash or stringSet',
+  VALUE_TOO_LARGE:
+    'read a smaller range or iterate with for await, and add less in one call; a collection that outgrows the cache needs a database',
+  VALUE_INVALID: 'delete the key',
+  KEY_INVALID: 'use another key',
+  NOT_A_NUMBER: 'incr needs a field that holds an integer, or a score whose sum is a number',
+}
+
+/** Like `failureOfReply`, for a call on a collection. */
+export function failureOfCollection(reply: ErrorReply): Failure {
+  const failure = failureOfReply(reply)
+  return { ...failure, hint: collectionHints[failure.code] }
 }

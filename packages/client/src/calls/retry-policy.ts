@@ -1,6 +1,7 @@
 // Decides whether, where and when to retry after a refusal.
 import type { ErrorCode } from '@quorate/protocol'
 import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, BACKOFF_ROUNDS_MAX } from '../limits.ts'
+import { CarrierCall } from './bundled-call.ts'
 import type { Call, Request } from './call.ts'
 import type { Failure } from './outcome.ts'
 
@@ -82,9 +83,24 @@ export const mayConcernOnePart = ({ code, reason }: Failure): boolean =>
   code === 'DISK_FULL' ||
   code === 'MIXED_VERSIONS'
 
+/** These reasons concern a whole shard, node or connection. */
+const generalOverloads: ReadonlySet<Failure['reason']> = new Set([
+  'checkpoint_lag',
+  'client_requests',
+  'fair_share',
+  'node_requests',
+  'not_ready',
+  'stored_answers',
+  'write_queue',
+])
+
+/** The Redis port has a request for each connection at most. A carrier could turn into hundreds, and so backs off instead. */
+const isWorthSplitting = (call: Call, failure: Failure): boolean =>
+  mayConcernOnePart(failure) && !(call instanceof CarrierCall && generalOverloads.has(failure.reason))
+
 /** Whether the refusal ends a call that has no open attempt. */
 export const endsCall = (call: Call, failure: Failure): boolean =>
-  isFinal(failure.code) || (call.isShared && mayConcernOnePart(failure)) || neverFits(call, failure)
+  isFinal(failure.code) || (call.isShared && isWorthSplitting(call, failure)) || neverFits(call, failure)
 
 const neverFits = (call: Call, { reason }: Pick<Failure, 'code' | 'reason'>): boolean =>
   reason === 'cache_full' ||

@@ -5,7 +5,7 @@
 // would wait for the whole of a larger one, and concurrent batches would be slower across a distance.
 //
 // Deletes wait like other writes; reads and lock requests do not wait. Large values and the writes of the Redis port have limits of their
-// own and take no room, but a large value still waits for its turn. A write that times out here while its shard was answering gets an
+// own and take no room, but a large value still waits for its turn. A call on a collection takes room, and its carrier the sequence number. A write that times out here while its shard was answering gets an
 // error for which `isWriteRefused` is true.
 import assert from 'node:assert/strict'
 import type { GroupId } from '@quorate/protocol'
@@ -22,6 +22,8 @@ export interface WindowedWrite<Write extends WindowedWrite<Write>> {
   readonly length: number
   /** False if the write needs only a sequence number, and is never dropped. */
   readonly needsRoom: boolean
+  /** True if the write sends others, which already have their room. If it waited behind a write that needs room, none could end. */
+  readonly isCarrier?: boolean
   readonly deadlineAt: number
   readonly timeoutMs: number
   /** Null unless the write belongs to a `setMany`. `bytes` includes a large value, which `length` does not. */
@@ -147,13 +149,14 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
       const isFirst = this.#waiting.next.write === null
       if (isFirst) this.#lateRule.backlogEnded()
       const mayStart = !write.needsRoom || (isFirst && this.#bytes < this.#bytesMax)
-      if (!mayStart || !this.#take(write))
-        write.queueEntry = hasLostSession ? this.#queueAhead(write) : this.#waiting.append(write)
+      if (!mayStart || !this.#take(write)) write.queueEntry = this.#queue(write, hasLostSession)
     }
     return write.queueEntry === null
   }
 
-  #queueAhead(write: Write): QueueEntry<Write> {
+  #queue(write: Write, isAhead: boolean): QueueEntry<Write> {
+    if (write.isCarrier === true) return this.#waiting.next.append(write)
+    if (!isAhead) return this.#waiting.append(write)
     const previous = this.#lastAhead?.isQueued === true ? this.#lastAhead : this.#waiting
     return (this.#lastAhead = previous.next.append(write))
   }

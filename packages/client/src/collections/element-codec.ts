@@ -49,11 +49,20 @@ function elementCodec(
 
 const json = resolveCodec('json')
 
-export const jsonElements: ElementCodec = elementCodec(
-  'json',
-  (value) => bufferOf(encodedBy(json, value)),
-  elementFormats.json,
-)
+function encodeJson(value: unknown): Buffer {
+  try {
+    return bufferOf(encodedBy(json, value))
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error
+    // The usual advice is about classes, which JSON does not use.
+    throw new QuorateError(error.code, error.outcome, error.message, {
+      hint: "store what JSON can represent, or open the collection with { codec: 'msgpack' }",
+      ...(error.cause !== undefined && { cause: error.cause }),
+    })
+  }
+}
+
+export const jsonElements: ElementCodec = elementCodec('json', encodeJson, elementFormats.json)
 
 export const textElements: ElementCodec = elementCodec(
   'text',

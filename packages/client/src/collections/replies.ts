@@ -2,31 +2,22 @@
 import {
   DoubleReply,
   elementFormats,
-  type ErrorCode,
   ErrorReply,
   QuorateError,
   type Reply,
   UNREADABLE_ELEMENT,
 } from '@quorate/protocol'
 import { errorOf } from '../calls/failures.ts'
-import { failureOfReply } from '../calls/program-failures.ts'
+import { failureOfCollection, isLostReply } from '../calls/program-failures.ts'
 import { unreadableElement } from './element-codec.ts'
 
-const hints: Partial<Readonly<Record<ErrorCode, string>>> = {
-  WRONG_TYPE:
-    'read a plain value with get, and open a collection with the method of its type: sortedSet, list, hash or stringSet',
-  NOT_A_NUMBER: 'incr needs a field that holds an integer, or a score whose sum is a number',
-}
-
-/** The command has changed nothing. */
-export function errorOfReply(reply: ErrorReply): QuorateError {
+function errorOfReply(reply: ErrorReply): QuorateError {
   if (reply.text.startsWith(UNREADABLE_ELEMENT))
     return unreadableElement(reply.text.endsWith('json') ? 'json' : 'text')
-  const failure = failureOfReply(reply)
-  const hint = hints[failure.code]
-  return hint === undefined
-    ? errorOf(failure, 'not-done')
-    : new QuorateError(failure.code, 'not-done', failure.message, { hint })
+  const failure = failureOfCollection(reply)
+  if (isLostReply(reply))
+    return new QuorateError('TIMEOUT', 'unknown', failure.message, { hint: 'do not repeat the call' })
+  return errorOf(failure, 'not-done')
 }
 
 /** @throws QuorateError if the reply is an error. */

@@ -1,5 +1,6 @@
 // The calls on a sorted set, as Redis commands.
-import { PairsReply, type Reply } from '@quorate/protocol'
+import { KeySet, PairsReply, type Reply } from '@quorate/protocol'
+import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { MemberWithScore, RankOptions, ScoreRangeOptions, SortedSet } from '../api/collections.ts'
 import type { Duration } from '../api/duration.ts'
 import { checkedFlag, checkedLimit } from '../api/options.ts'
@@ -95,6 +96,9 @@ export class SortedSetHandle extends CollectionHandle<MemberWithScore> implement
   rangeByScore(min: number, max: number, options?: ScoreRangeOptions<Duration>): Promise<MemberWithScore[]> {
     return this.runner.run('sortedSet.rangeByScore', options, () => {
       const [low, high, limit] = [scoreWord(min, 'min'), scoreWord(max, 'max'), checkedLimit(options?.limit)]
+      // Redis takes the higher score first for a reversed range, and would answer the other order with nothing.
+      if (min > max && isReversed(options))
+        throw argumentInvalid('min must not exceed max', 'pass min first, also with reverse')
       const rest = ['withscores', 'limit', '0', limit === Infinity ? '-1' : String(limit)]
       const command = isReversed(options)
         ? this.command('zrevrangebyscore', [high, low, ...rest])
@@ -105,12 +109,14 @@ export class SortedSetHandle extends CollectionHandle<MemberWithScore> implement
 
   /**
    * Each page begins at the score of the last member, because ranks change with every write. Among the members of that score it skips by
-   * position. The page then has to begin at or before the last member, or it might have skipped too many.
+   * position. The page then has to begin at or before the last member, or it might have skipped too many. The members
+   * are remembered, because a loop that raises scores would otherwise meet them again, for ever.
    */
   async *[Symbol.asyncIterator](): AsyncIterator<MemberWithScore> {
     const size = new PageSize()
-    let last: MemberWithScore | null = null
+    let last = null as MemberWithScore | null
     let skipped = 0
+    const seen = new KeySet<string>()
     for (;;) {
       const from: MemberWithScore | null = last
       const range = [
@@ -128,11 +134,14 @@ export class SortedSetHandle extends CollectionHandle<MemberWithScore> implement
         skipped = Math.max(0, skipped - size.count)
         continue
       }
-      // The caller may change what it gets.
-      yield* fresh.map(({ member, score }) => ({ member, score }))
+      for (const { member, score } of fresh) {
+        if (seen.has(member)) continue
+        seen.add(member)
+        yield { member, score }
+      }
       if (page.length <= size.count) return
       last = fresh.at(-1) ?? from
-      const score = last?.score
+      const score: number | undefined = last?.score
       skipped = (score === from?.score ? skipped : 0) + page.filter((one) => one.score === score).length - 1
       size.adapt(page.map(({ member }) => member))
     }

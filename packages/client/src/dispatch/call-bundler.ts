@@ -10,6 +10,7 @@ import {
   QuorateError,
   type Reply,
 } from '@quorate/protocol'
+import { LateRule } from '@quorate/runtime'
 import { Bundles, type BundleSender, type ProgramEnd, type ProgramSequence } from '../bundles.ts'
 import {
   type BundledCall,
@@ -17,11 +18,13 @@ import {
   type CallSeries,
   CarrierCall,
 } from '../calls/bundled-call.ts'
+import type { Call } from '../calls/call.ts'
+import type { KeyQueue } from '../calls/key-queue.ts'
 import { wantedSessionOf } from '../calls/call-order.ts'
-import { callAborted } from '../calls/failures.ts'
+import { behindBusyKey, callAborted } from '../calls/failures.ts'
 import type { CallResult, Failure } from '../calls/outcome.ts'
 import type { Sharing } from '../calls/program-call.ts'
-import { failureOfReply, quotaFailureOf } from '../calls/program-failures.ts'
+import { failureOfCollection, quotaFailureOf } from '../calls/program-failures.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { CallDispatcher } from './call-dispatcher.ts'
@@ -43,6 +46,8 @@ export class CallBundler implements BundledCallOwner {
   readonly #bundles: Bundles
   /** Invariant: a flush is due while this is not empty. */
   #due: CallSeries[] = []
+  /** Only a key whose writes have missed a deadline has one. It ends with the key's queue, and so with its backlog. */
+  readonly #lateRules = new WeakMap<KeyQueue<Call>, LateRule<'drop'>>()
 
   /** `others` starts the programs that no call waits for. */
   constructor(deps: CallBundlerDeps, others: ProgramStarter) {
@@ -69,12 +74,23 @@ export class CallBundler implements BundledCallOwner {
   }
 
   enqueue(call: BundledCall): void {
+    if (this.#isLate(call)) return this.#deps.calls.fail(call, behindBusyKey)
     call.series = call.seriesToJoin()
     if (call.series === null) {
       call.series = { calls: [call], bytes: 0 }
       if (this.#due.push(call.series) === 1) this.#deps.runtime.timers.endOfTurn(this.#flush)
     } else call.series.calls.push(call)
     call.series.bytes += call.bytes
+  }
+
+  /** The writes of a busy key wait in its queue, and not in the write window, which drops other late writes. */
+  #isLate({ queue, timeoutMs, deadlineAt }: BundledCall): boolean {
+    const rule = queue === null ? undefined : this.#lateRules.get(queue)
+    return rule?.judge(timeoutMs - (deadlineAt - this.#deps.calls.now), timeoutMs) === 'drop'
+  }
+
+  missed(queue: KeyQueue<Call>, timeoutMs: number): void {
+    this.#lateRules.getOrInsertComputed(queue, () => new LateRule('drop')).missed(timeoutMs)
   }
 
   abort(carrier: CarrierCall): void {
@@ -127,13 +143,25 @@ export class CallBundler implements BundledCallOwner {
       const carrier = new CarrierCall(program, calls, dispatcher.now, resolve)
       // With this place, the carrier goes into the session in which it can keep an abandoned write of the key from being executed.
       if (wantedSessionOf(first) !== null) carrier.place = first.place
-      dispatcher.start(carrier, dispatcher.now)
+      // `start` would begin another turn, and a stall before the sending would then extend no deadline of this one.
+      carrier.turn = first.turn
+      dispatcher.admitted(carrier)
     })
   }
 
   /** Ends the first calls of a series, and starts the others again, in their order. */
   #ended(calls: readonly BundledCall[], ends: readonly ProgramEnd[]): void {
-    const again = calls.filter((call, at) => !call.done && !this.#end(call, ends[at]))
+    const again: BundledCall[] = []
+    let full: Failure | null = null
+    for (const [at, call] of calls.entries()) {
+      const end = ends[at]
+      // A bundle stops a series at the first write without room. Trying each further addition would take a commit of its own.
+      if (end !== undefined) full = lackOfRoomIn(end, call)
+      else if (call.operation.isAddition !== true) full = null
+      if (call.done) continue
+      if (full !== null) this.#refuse(call, full)
+      else if (!this.#end(call, end)) again.push(call)
+    }
     for (const call of again) {
       call.carrier = null
       call.phase = 'backoff'
@@ -145,13 +173,11 @@ export class CallBundler implements BundledCallOwner {
   #end(call: BundledCall, end: ProgramEnd | undefined): boolean {
     if (end === undefined) return false
     if (end instanceof Error) return this.#fail(call, end)
-    const full = quotaFailureOf(end.status, call.operation.keys[0])
     const reply = replyIn(end)
-    if (full !== null) this.#refuse(call, full)
-    else if (reply?.type === 'ran') this.#finish(call, end, reply.replies)
+    if (reply?.type === 'ran') this.#finish(call, end, reply.replies)
     else if (reply?.type === 'failed') this.#finish(call, end, [reply.error])
     else if (reply?.type !== 'tooLarge') this.#deps.calls.fail(call, unexpectedReply)
-    else if (call.isLarge) this.#refuse(call, failureOfReply(reply.error))
+    else if (call.isLarge) this.#refuse(call, failureOfCollection(reply.error))
     else call.isLarge = true
     return call.done
   }
@@ -164,7 +190,7 @@ export class CallBundler implements BundledCallOwner {
     this.#deps.calls.finish(call, { type: 'applied', position, result }, carried.group, position.t !== 0)
   }
 
-  /** The carrier has its answer, which says that the program has changed nothing. */
+  /** The carrier has ended, and this program has changed nothing. */
   #refuse(call: BundledCall, failure: Failure): void {
     call.carrier = null
     this.#deps.calls.fail(call, failure)
@@ -175,6 +201,8 @@ export class CallBundler implements BundledCallOwner {
       error instanceof QuorateError ? error : { ...unexpectedReply, outcome: 'unknown' }
     // The program was skipped for another call of its series, or the call's own deadline is about to end it.
     if (outcome === 'not-done' && (code === 'ABORTED' || code === 'TIMEOUT')) return false
+    // In an outage, a carrier gives up as early as its least patient call.
+    if (outcome === 'not-done' && call.timeoutMs > call.sent.timeoutMs) return false
     const carried = call.carrier?.result
     const own = { code, message: error.message, cause: error.cause }
     this.#deps.calls.fail(call, carried != null && 'failure' in carried ? carried.failure : own)
@@ -183,6 +211,12 @@ export class CallBundler implements BundledCallOwner {
 }
 
 const unexpectedReply = { code: 'BAD_FRAME', message: 'cannot decode the reply for a collection' } as const
+
+function lackOfRoomIn(end: ProgramEnd, { operation }: BundledCall): Failure | null {
+  if (!(end instanceof Error)) return quotaFailureOf(end.status, operation.keys[0])
+  const isDiskFull = end instanceof QuorateError && end.code === 'DISK_FULL' && end.outcome === 'not-done'
+  return isDiskFull ? { code: end.code, message: end.message } : null
+}
 
 /** Returns null for a reply that no correct node sends. */
 function replyIn({ status, reply }: ProgramResult): ProgramReply | null {

@@ -17,6 +17,7 @@ import {
   unassigned,
 } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
+import { ProgramCall, uncheckedRetry } from '../calls/program-call.ts'
 import {
   backoffMs,
   codeOfRefusal,
@@ -146,17 +147,17 @@ export class CallDispatcher
     const address = group === 0 ? null : this.#addressFor(call, group, now)
     if (address === null) return this.#waitForMap(call)
     if (this.order.holds(call, group, address, now)) return this.#hold(call, now)
-    if (call instanceof BundledCall) {
-      this.#wait(call, 'bundled', call.deadlineAt)
-      call.enqueue()
-      return this.order.advanced(call)
-    }
     if (call.kind === 'write' && call.session === null) {
       const { window } = this.#sequencer.sessions.of(group)
       if (!window.admits(call, call.lastFailure?.code === 'SESSION_EXPIRED')) {
         this.#wait(call, 'window', now + WINDOW_POLL_MS)
         return this.order.advanced(call)
       }
+    }
+    if (call instanceof BundledCall) {
+      this.#wait(call, 'bundled', call.deadlineAt)
+      call.enqueue()
+      return this.order.advanced(call)
     }
     call.phase = 'attempt'
     const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
@@ -241,6 +242,7 @@ export class CallDispatcher
       if (grant !== null) this.links.claim([grant])
       call.pool.add(new Session(session, time, this.#runtime.clock, grant, this.#runtime.counterStart))
     }
+    if (call instanceof ProgramCall && call.isUncheckedRetry(answer)) return this.fail(call, uncheckedRetry)
     // A leader answers at position zero if it has refused a program without logging it.
     const isExecuted = call.op !== 'program' || answer.position.t !== 0
     const own = answer.result.type === 'undecided' ? { ...answer, places: this.order.suspend(call) } : answer

@@ -1,5 +1,6 @@
 // Gives writes their sequence numbers, and opens the sessions for them (docs/internals/sessions.md, "Sessions").
 import type { GroupId } from '@quorate/protocol'
+import { BundledCall } from '../calls/bundled-call.ts'
 import type { Call, Request } from '../calls/call.ts'
 import { sessionUnneeded, windowBusy, windowFull } from '../calls/failures.ts'
 import { leaveWindow, releaseSequence } from '../calls/leave-window.ts'
@@ -38,6 +39,7 @@ export class Sequencer implements WindowOwner<Call>, OpenSessionCallOwner {
   }
 
   assignSequence(call: Call, group: GroupId): boolean {
+    if (call instanceof BundledCall) return true
     const pool = this.sessions.of(group)
     if (pool.assignSequence(call)) return true
     if (pool.opening !== null || this.#owner.isClosed) return false

@@ -15,7 +15,13 @@ import type { Key, OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
 import { databaseFull, errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
-import { methodOf, type OperationBody, singleKeyOf } from '../calls/operation-body.ts'
+import {
+  isConditional,
+  methodOf,
+  type OperationBody,
+  type ReadBody,
+  singleKeyOf,
+} from '../calls/operation-body.ts'
 import type { Generation } from '../calls/pending-work.ts'
 import type { ProgramCall } from '../calls/program-call.ts'
 import type { Topology } from '../route/topology.ts'
@@ -131,6 +137,13 @@ export class UserCall extends Call {
       return reject(tooManyBytes('more than one answer can hold'))
     reject(errorIn(databaseIn(this.options), failure, outcome))
   }
+}
+
+export function describeWrite(call: UserCall, body: Exclude<OperationBody, ReadBody>): void {
+  call.isConditional = isConditional(body)
+  if (body.op === 'transact') call.changes = body.changes.length
+  call.pins = 'evict' in body && body.evict === false
+  if ('before' in body) call.before = body.before
 }
 
 /** Returns the error of an operation, which names its database if that is full. */

@@ -18,7 +18,6 @@ import type { Drafts } from '../calls/drafts.ts'
 import { aborted, clientClosed, clientOverloaded, errorOf } from '../calls/failures.ts'
 import { type Age, type AppliedAnswer, type CallResult, type Failure, rawValue } from '../calls/outcome.ts'
 import {
-  isConditional,
   isStaleRead,
   methodOf,
   singleKeyOf,
@@ -47,7 +46,7 @@ import { isBytes } from '../values/realm.ts'
 import type { CallDispatcher } from './call-dispatcher.ts'
 import type { LargeValues } from './large-values.ts'
 import type { NearCacheReader, NearCacheHit } from './near-cache-reader.ts'
-import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
+import { type AnswerMapper, type CallOwner, describeWrite, UserCall } from './user-call.ts'
 import { UNORDERED, type UnorderedOption } from '../api/unordered.ts'
 import type { KeyQueues, ReservedPlaces } from '../calls/key-queues.ts'
 import { Observers } from './observers.ts'
@@ -489,13 +488,6 @@ export class UserOperations implements CallOwner {
       return clientOverloaded(this.#count, this.#bytes)
     return null
   }
-}
-
-function describeWrite(call: UserCall, body: Exclude<OperationBody, ReadBody>): void {
-  call.isConditional = isConditional(body)
-  if (body.op === 'transact') call.changes = body.changes.length
-  call.pins = 'evict' in body && body.evict === false
-  if ('before' in body) call.before = body.before
 }
 
 /** Returns the call that the dispatcher handles for this operation. */

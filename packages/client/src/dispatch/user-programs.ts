@@ -61,6 +61,7 @@ export class UserPrograms {
     const create = (now: number, ended: (result: CallResult) => void): Call => {
       const own = new BundledCall(operation, now, timeoutMs, this.#bundler, ended)
       calls.order.enterProgram(own, operation)
+      if (!operation.isReadOnly) own.queue = own.place?.queue ?? null
       stopListening = signal && onAbort(signal, () => calls.fail(own, aborted(signal)))
       return (call = own)
     }

@@ -106,13 +106,16 @@ export class ReadSet {
     return found
   }
 
-  /** Prepares the next run after an outdated one. It begins with the entries of the last round, so each such run gets further. */
+  /**
+   * Prepares the next run after an outdated one. It begins with the entries of the last round, so each such run gets further. That round has
+   * not repeated the earlier commands, so with collections the next run first reads everything again, which cannot outdate it.
+   */
   restart(): void {
     assert(this.#isOutdated, 'a run has started over while its reads were valid')
     this.#isOutdated = false
     this.#restarts += 1
+    if (this.#collectionReads !== null) return this.forgetEntries()
     for (const read of this.#reads.values()) read.isUsed = false
-    for (const read of this.#collectionReads?.values() ?? []) read.isUsed = false
   }
 
   /** Prepares the next run after a conflict of the commit. Its first round reads all keys of the last run. */
@@ -149,8 +152,7 @@ export class ReadSet {
     const bytes = reads.reduce((sum, { key }) => sum + key.length, 0)
     if (bytes > TRANSACTION_BYTES_MAX) throw tooManyBytes(bytes)
     const known = [...(this.#collectionReads?.values() ?? [])]
-    // A reply holds for as long as its collection looks the same. After an outdated run all commands go again, so that the next run gets further.
-    const asked = known.filter(({ reply }) => reply === undefined || this.#restarts > 0)
+    const asked = known.filter(({ reply }) => reply === undefined)
     const commands = known.length === 0 ? null : asked.map(({ command }) => command)
     const { entries, replies } = await this.#readAtOnce(
       reads.map(({ key }) => key),

@@ -1,7 +1,7 @@
 // The interface for serializing values, which users may also implement.
 import { QuorateError } from '@quorate/protocol'
 
-/** Turns values into bytes and back. Safe integers bypass the codec and are sent as integers, so that `incr` works on them. */
+/** Turns values into bytes and back. Except in a collection, safe integers bypass the codec, so that `incr` works on them. */
 export interface Codec {
   /** Returns the value's bytes. Throw for a value that `decode` would not restore exactly; the write then fails with `VALUE_INVALID`. */
   encode(value: unknown): Uint8Array

@@ -102,3 +102,23 @@ expectTypeOf<SetOptions<Duration>['ttl']>().toEqualTypeOf<Duration | undefined>(
 expectTypeOf(cache.set('key', 1, { ttl: '10m', timeout: 500 })).toEqualTypeOf<Promise<Written>>()
 expectTypeOf(cache.limit('key', { max: 1, window: '1m', timeout: '2s' })).resolves.toHaveProperty('allowed')
 expectTypeOf<'10 minutes'>().not.toExtend<Duration>()
+
+// A collection takes and returns values of its type, which is by default that of its keyspace. In a transaction, changes return nothing.
+const line = users.list('line')
+expectTypeOf(line.shift()).toEqualTypeOf<Promise<User | undefined>>()
+expectTypeOf(cache.hash<number>('counts').getAll()).toEqualTypeOf<Promise<Map<string, number>>>()
+for await (const found of cache.database(0).sortedSet('board'))
+  expectTypeOf(found.score).toEqualTypeOf<number>()
+// @ts-expect-error The value has another type.
+void line.push({ name: 5 })
+// @ts-expect-error A member is a string.
+void cache.stringSet('seen').add(5)
+await cache.transaction(async (lobby) => {
+  expectTypeOf(await lobby.on(line).range(0, 1)).toEqualTypeOf<User[]>()
+  expectTypeOf(lobby.on(cache.sortedSet('board')).incr('ada')).toEqualTypeOf<void>()
+  // @ts-expect-error The value has another type.
+  lobby.on(line).push('ada')
+  // @ts-expect-error The value has another type.
+  lobby.on(users.hash('friends')).set('ada', 5)
+  expectTypeOf(lobby.on(line)).not.toHaveProperty('shift')
+})

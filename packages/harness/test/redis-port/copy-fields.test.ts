@@ -79,12 +79,18 @@ test('a hash whose last field expires while it is written still replaces the old
   expect(await target.db(0).exists('key')).toBe(0)
 })
 
-test('a hash that Redis keeps with only expired fields replaces the old one too', async () => {
-  await Promise.all([source.db(0).hset('key', 'new', 1), target.db(0).hset('key', 'old', 1)])
-  const from = await startProxy(source.port, { HSCAN: () => ['0', []] })
-  expect(await copyFrom(from, '--replace')).toMatchObject({ code: 0, refusals: [] })
-  expect(await target.db(0).exists('key')).toBe(0)
-})
+test.each([2, 3_000])(
+  'a hash that Redis keeps with only expired fields replaces the old one too, with %i words',
+  async (words) => {
+    await Promise.all([
+      source.db(0).hset('key', ...manyFields.slice(0, words)),
+      target.db(0).hset('key', 'old', 1),
+    ])
+    const from = await startProxy(source.port, { HSCAN: () => ['0', []] })
+    expect(await copyFrom(from, '--replace')).toMatchObject({ code: 0, refusals: [] })
+    expect(await target.db(0).exists('key')).toBe(0)
+  },
+)
 
 test('keys and fields keep their times to live if the source has a wrong clock, and does not tell it', async () => {
   await source.db(0).hset('key', 'f', 1)

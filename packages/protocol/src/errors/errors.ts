@@ -70,13 +70,13 @@ export const errorCodes = [
    */
   'SESSIONS_FULL',
   /**
-   * `incr` found a value that is not an integer.
+   * `incr` found a value that is not an integer, or a score would become NaN.
    * @outcome not-done
    * @do Set an integer, or use another key.
    */
   'NOT_A_NUMBER',
   /**
-   * `incr` would exceed the range of safe integers.
+   * `incr` would exceed the range of safe integers. A hash stores such a sum, and its `incr` has the outcome `unknown`.
    * @outcome not-done
    * @do Reset or split the counter.
    */
@@ -89,13 +89,13 @@ export const errorCodes = [
   'KEY_INVALID',
   /**
    * The value would not survive encoding (a function, a cycle or an instance of an unregistered class), or cannot be decoded, or `limit`
-   * found another kind of value.
+   * found another kind of value. A `shift` or `pop` that has removed the value has the outcome `unknown`.
    * @outcome not-done
    * @do Store plain data or bytes, or register the class. Give a rate limit its own key.
    */
   'VALUE_INVALID',
   /**
-   * The encoded value exceeds 16 MiB or a lower limit that the message names, or a transaction exceeds 3 MB or has a value above 1 MiB.
+   * The encoded value exceeds 16 MiB or a lower limit that the message names, or a transaction exceeds 3 MB or has a value above 1 MiB, or a call on a collection adds or returns too much.
    * @outcome not-done
    * @do Split it, or store a reference.
    */
@@ -174,7 +174,7 @@ export const errorCodes = [
    */
   'TOO_OLD',
   /**
-   * `update` lost to other writers on every attempt. Inside a `transaction`, a read rejects with this code if the function must start over.
+   * `update` lost to other writers on every attempt. Inside a `transaction`, a read rejects with this code if the function must start over. The iteration of a list throws it if its indexes have changed.
    * @outcome not-done
    * @do Retry `update`, raise `attempts`, or spread writers over more keys. In a `transaction`, let the error pass.
    */
@@ -230,9 +230,9 @@ export const errorCodes = [
    */
   'NOT_A_LOCK',
   /**
-   * The key holds a Redis hash, set, sorted set, list or stream, or `getOrSet` has found a lock.
+   * The key holds another type than the call needs, such as a list for `get`, or a lock for `getOrSet`.
    * @outcome not-done
-   * @do Read a collection with a Redis client, or use another key.
+   * @do Open a collection with the method of its type, or use another key.
    */
   'WRONG_TYPE',
 ] as const

@@ -3,18 +3,26 @@
 /** A byte order mark stays in the text, as in a Redis client. */
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-function parseJson(bytes: Uint8Array): unknown {
-  const text = utf8.decode(bytes)
-  const value: unknown = JSON.parse(text)
-  // Redis clients store 64-bit ids as plain digits, which are valid JSON.
+/** Programs in other languages store 64-bit ids as plain digits, which `JSON.parse` would round. */
+function refuseRounded(
+  _key: string,
+  value: unknown,
+  { source = '' }: { readonly source?: string } = {},
+): unknown {
   if (
     typeof value === 'number' &&
     !Number.isSafeInteger(value) &&
-    /^-?\d+$/.test(text) &&
-    String(value) !== text
+    /^-?\d+$/.test(source) &&
+    String(value) !== source
   )
     throw new RangeError('a number would round this integer')
   return value
+}
+
+function parseJson(bytes: Uint8Array): unknown {
+  const text = utf8.decode(bytes)
+  // A reviver is slow, and no integer of fewer digits is rounded.
+  return /\d{16}/.test(text) ? JSON.parse(text, refuseRounded) : JSON.parse(text)
 }
 
 /** Each function throws if the bytes do not have its format. */

@@ -65,7 +65,7 @@ const scoreIn = (value: Buffer | null): number | null => (value === null ? null 
 
 const indexItemOf = ({ name, score }: ScoredMember): Item => ({ key: name, value: scoreKey(score, NO_BYTES) })
 
-export class SortedSet {
+export class RedisSortedSet {
   readonly collection: Collection
   readonly tree: Tree
   /** Invariant: has the same members as `tree` if the collection is hashed, and none otherwise. */

@@ -18,7 +18,7 @@ import { parseAdd } from '../collections/commands/sorted-sets.ts'
 import { Dictionary, type OnAdded } from '../collections/dictionary.ts'
 import { type CollectionHost, withHost } from '../collections/host.ts'
 import { checkCollectionSize } from '../collections/limits.ts'
-import { SortedSet } from '../collections/sorted-set.ts'
+import { RedisSortedSet } from '../collections/sorted-set.ts'
 
 /** A member rewrites about three pages at most, so the writes of a pass fit easily into a log entry. */
 const MEMBERS_MAX = 128
@@ -59,7 +59,7 @@ const additions: ReadonlyMap<string, Addition> = new Map(
       event: 'zadd',
       argumentsPerMember: 2,
       add: (set, args, onAdded) =>
-        new SortedSet(set).set(parseAdd(args, []).members, undefined, onAdded).changed > 0,
+        new RedisSortedSet(set).set(parseAdd(args, []).members, undefined, onAdded).changed > 0,
     },
     sadd: {
       type: 'set',

@@ -177,6 +177,8 @@ export class ProgramExecution {
   /** The port publishes after the commit, and the connection's later writes must not take effect before that. */
   isComplete(reply: ProgramReply): boolean {
     const { length } = this.#body.commands
+    // The sender of such a program never repeats it after an error.
+    if (reply.type === 'failed') return this.#body.abortsOnError === true
     return reply.type === 'ran' && reply.replies.length === length && !this.#draft.hasReceivers
   }
 

@@ -47,6 +47,15 @@ const writes: Record<Method, readonly Call[]> = {
     (db, key) => db.transaction((tx) => tx.get(key).then(() => tx.set(key, 1, { evict: true }))),
     (db, key) => db.transaction((tx) => tx.set(db.keyspace(key.slice(0, 1)), key.slice(1), 1)),
   ],
+  sortedSet: [(db, key) => db.sortedSet(key).add('a', 1)],
+  list: [
+    (db, key) => db.list(key, { ttl: '1d' }).push(1),
+    (db, key) => db.transaction((tx) => tx.on(db.list(key)).push(1)),
+    (db, key) =>
+      db.transaction((tx) => (tx.on(db.list(`${key}-empty`)).trim(0, 0), tx.set(key, 1, { evict: true }))),
+  ],
+  hash: [(db, key) => db.hash(key).set('a', 1)],
+  stringSet: [(db, key) => db.stringSet(key).add('a')],
   incr: [(db, key) => db.incr(key), (db, key) => db.incr(key, 1, { ttl: '1d' })],
   limit: [(db, key) => db.limit(key, { max: 1, window: '1d' })],
   touch: [(db, key) => db.set(key, 1).then(() => db.touch(key, '1d'))],

@@ -136,6 +136,15 @@ test('a Redis client and the collections read what the other has written', async
       refused('VALUE_INVALID', /codec: 'text'/),
     )
   expect(await cache.hash('user', { codec: 'text' }).get('id')).toBe('9007199254740993')
+  await redis(
+    cache,
+    'rpush',
+    'jobs',
+    '{"id":9007199254740993}',
+    '{"id":"9007199254740993","at":[0.30000000000000004,100000000000000000000]}',
+  )
+  await expect(cache.list('jobs').shift()).rejects.toMatchObject(refused('VALUE_INVALID'))
+  expect(await cache.list('jobs').pop()).toEqual({ id: '9007199254740993', at: [0.1 + 0.2, 1e20] })
   await redis(cache, 'sadd', 'binary', Buffer.of(0xff))
   await expect(cache.stringSet('binary').getAll()).rejects.toMatchObject(
     refused('VALUE_INVALID', /Redis client/),
@@ -197,6 +206,9 @@ test('wrong arguments are refused before anything is sent, and the error names t
     () => board.rangeByScore(0, 1, { limit: 0 }),
     () => line.pushMany('abc'),
     () => line.push(1, 2),
+    () => line.push({ name: 'ada' }, { name: 'bob' }),
+    () => board.range(0, 9, { rev: true }),
+    () => board.rangeByScore(9, 0, { reverse: true }),
     () => line.push(1, { ttl: 5 }),
     () => line.range(0, 1, { reverse: true }),
     () => user.setMany({ a: 1 }),

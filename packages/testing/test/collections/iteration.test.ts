@@ -47,6 +47,13 @@ test('a sorted set yields each unchanged member once and in order, while others 
   })
 })
 
+test('a loop that raises each score meets each member once', async () => {
+  const board = (await open()).sortedSet('board')
+  await board.addMany(upTo(250).map((n) => [nameOf(n), 0]))
+  for await (const { member } of board) await board.incr(member)
+  expect(await board.rangeByScore(1, 1)).toHaveLength(250)
+})
+
 test('a list yields the values that are appended meanwhile, and throws if its indexes change', async () => {
   const line = (await open()).list<number>('line')
   await line.pushMany(upTo(1_500))
@@ -92,6 +99,7 @@ test('scan refuses a bound that it cannot obey, and reverse', async () => {
   expect(() => cache.database(0).scan('', { reverse: true } as object)).toThrow(
     refusal(/list or a sortedSet/),
   )
+  await expect(cache.database(0).clear({ before: 'b' } as object)).rejects.toEqual(refusal(/delMany/))
   // A record that serves as options may have such fields.
   await cache.set('row', 1, { before: 'x', after: 'y', reverse: true } as object)
 })

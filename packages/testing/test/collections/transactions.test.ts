@@ -147,6 +147,18 @@ test('if one change fails, nothing is written', async () => {
   expect([await cache.has('{t}first'), await line.size()]).toEqual([false, 0])
 })
 
+test('a made-up head of an expired hash fails its commit, and the node goes on', async () => {
+  const { cache, line } = await start()
+  await cache.hash('{t}user').set('code', 1)
+  await redis(cache, 'hpexpire', '{t}user', '500', 'FIELDS', '1', 'code')
+  const raw = cache.keyspace<Uint8Array>('{t}', { codec: 'raw' })
+  const head = (await raw.get('user'))!
+  await cache.advanceTime('1s')
+  const call = cache.transaction((tx) => (tx.set(raw, 'copy', head), tx.on(line).push(1)))
+  await expect(call).rejects.toMatchObject(refused('VALUE_INVALID'))
+  expect(await line.push(1)).toBe(1)
+})
+
 test('del and touch keep their order with the changes of the collection', async () => {
   const { cache, line, board } = await start()
   await line.push(1)

@@ -23,6 +23,7 @@ import { newFolder } from '../../systems/system.ts'
 import { besideFlag, otherBuild } from '../full/subjects.ts'
 import { adapterJobs } from './adapter-jobs.ts'
 import { clientJobs } from './client-jobs.ts'
+import { collectionJobs } from './collection-jobs.ts'
 import { commandJobs } from './command-jobs.ts'
 import { coordinationJobs } from './coordination-jobs.ts'
 import { INPUT_NAMES } from './inputs.ts'
@@ -38,6 +39,7 @@ const COLD_MEMORY = '1MiB'
 
 export const breadthJobs: readonly Job[] = [
   ...[...clientJobs, ...coordinationJobs].map(withRedisCounterpart),
+  ...collectionJobs,
   ...redisJobs,
   ...adapterJobs,
   ...commandJobs,

@@ -7,7 +7,7 @@ import { type Handler, reading } from '../command.ts'
 import { Dictionary } from '../dictionary.ts'
 import { RedisHash } from '../hash.ts'
 import { formatScore } from '../score.ts'
-import { SortedSet } from '../sorted-set.ts'
+import { RedisSortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 import { choiceOf, longOf, refuse } from './parsing.ts'
 
@@ -27,7 +27,7 @@ function membersAt(
   count: number,
 ): { members: Member[]; next: number } {
   if (collection.type === 'zset') {
-    const { members, next } = new SortedSet(collection).scan(cursor, count)
+    const { members, next } = new RedisSortedSet(collection).scan(cursor, count)
     return { members: members.map(({ name, score }) => [name, formatScore(score)]), next }
   }
   const dictionary = new Dictionary(collection)

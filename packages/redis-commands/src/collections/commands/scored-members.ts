@@ -4,7 +4,7 @@ import type { EventName } from '../../event-names.ts'
 import { Collection } from '../collection.ts'
 import type { CollectionHost } from '../host.ts'
 import { formatScore } from '../score.ts'
-import { type ScoredMember, SortedSet } from '../sorted-set.ts'
+import { type ScoredMember, RedisSortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 
 const FORMAT_WORK = 1.5
@@ -12,8 +12,8 @@ const FORMAT_WORK = 1.5
 /** The sum of the charges for adding one short member to both trees of a sorted set. */
 export const ADDED_MEMBER_WORK = 3
 
-export const openSortedSet = (host: CollectionHost, key: Buffer = NO_BYTES): SortedSet =>
-  new SortedSet(Collection.open(host, key, 'zset'))
+export const openSortedSet = (host: CollectionHost, key: Buffer = NO_BYTES): RedisSortedSet =>
+  new RedisSortedSet(Collection.open(host, key, 'zset'))
 
 export const scoreReply = (score: number | null): Reply =>
   score === null ? null : new DoubleReply(formatScore(score))
@@ -38,7 +38,7 @@ export function storeMembers(
   event: EventName,
 ): number {
   host.expectWork(members.length * ADDED_MEMBER_WORK)
-  const set = new SortedSet(Collection.replace(host, key, 'zset'))
+  const set = new RedisSortedSet(Collection.replace(host, key, 'zset'))
   set.set(members)
   set.collection.save()
   host.notifyStored(key, event, set.length)

@@ -7,14 +7,14 @@ import { type Handler, reading, writing } from '../command.ts'
 import { Dictionary } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'
-import { type ScoredMember, SortedSet } from '../sorted-set.ts'
+import { type ScoredMember, RedisSortedSet } from '../sorted-set.ts'
 import { readAll } from '../tree/page-store.ts'
 import { compareBytes } from '../../formats/byte-ranges.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 import { choiceOf, limitOf, longOf, refuse } from './parsing.ts'
 import { ADDED_MEMBER_WORK, membersReply, storeMembers } from './scored-members.ts'
 
-type Source = Pick<SortedSet, 'tree' | 'length' | 'slice' | 'scoresOf'>
+type Source = Pick<RedisSortedSet, 'tree' | 'length' | 'slice' | 'scoresOf'>
 
 interface Query {
   readonly inputs: { readonly source: Source; weight: number }[]
@@ -39,7 +39,7 @@ const aggregates: Record<'SUM' | 'MIN' | 'MAX', Query['aggregate']> = {
 
 function openSource(host: CollectionHost, key: Buffer): Source {
   const collection = Collection.open(host, key, 'zset', 'set')
-  if (collection.type === 'zset') return new SortedSet(collection)
+  if (collection.type === 'zset') return new RedisSortedSet(collection)
   const set = new Dictionary(collection)
   return {
     tree: set.tree,

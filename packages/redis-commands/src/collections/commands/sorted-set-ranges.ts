@@ -5,7 +5,7 @@ import type { EventName } from '../../event-names.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseDouble } from '../score.ts'
-import type { SortedSet } from '../sorted-set.ts'
+import type { RedisSortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 import { packedScoredMembers } from './packed-ranges.ts'
 import { longOf, type Ranks, ranksOf, refuse, takeRanks } from './parsing.ts'
@@ -13,7 +13,7 @@ import { membersReply, openSortedSet, storeMembers } from './scored-members.ts'
 
 type RangeKind = 'BYRANK' | 'BYSCORE' | 'BYLEX'
 /** Returns the rank at which a range begins or ends, in a set that is not empty. */
-type Bound = (set: SortedSet) => number
+type Bound = (set: RedisSortedSet) => number
 
 /** The options that a command's name implies. Its arguments cannot set them again. */
 interface Implied {
@@ -58,7 +58,7 @@ function openRange(
   args: readonly Buffer[],
   kind: RangeKind,
   isReversed = false,
-): { set: SortedSet; ranks: Ranks } {
+): { set: RedisSortedSet; ranks: Ranks } {
   const [key, first = NO_BYTES, last = NO_BYTES] = args
   if (kind === 'BYRANK') {
     const [start, stop] = [longOf(first), longOf(last)]
@@ -102,7 +102,7 @@ function select(
   host: CollectionHost,
   args: readonly Buffer[],
   { kind, isReversed, offset, count }: Query,
-): { set: SortedSet; ranks: Ranks } {
+): { set: RedisSortedSet; ranks: Ranks } {
   const { set, ranks } = openRange(host, args, kind, isReversed)
   const remaining = ranks[1] - ranks[0] - offset
   if (offset < 0 || remaining <= 0) return { set, ranks: [0, 0] }

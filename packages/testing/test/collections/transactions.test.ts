@@ -135,6 +135,21 @@ test.each(['commit', 'next read'])(
   },
 )
 
+test('only the steps that use a collection are programs', async () => {
+  const { cache, line } = await start()
+  const operationsOf = async (fn: (tx: Transaction) => unknown) => {
+    const operations: string[] = []
+    await cache.transaction(fn, { observer: ({ op }) => operations.push(op) })
+    return operations
+  }
+  expect(await operationsOf((tx) => tx.incr('{t}count'))).toEqual(['get', 'transact'])
+  expect(await operationsOf(async (tx) => tx.set('{t}count', await tx.on(line).size()))).toEqual([
+    'collection',
+    'transact',
+  ])
+  expect(await operationsOf((tx) => tx.on(line).push(1))).toEqual(['collection'])
+})
+
 test('if one change fails, nothing is written', async () => {
   const { cache, line, board } = await start()
   await cache.set('{t}board', 'plain')

@@ -1,6 +1,7 @@
 // All kinds of data that the product writes.
 import type { Row } from '../row.ts'
 import { adapters } from './adapters.ts'
+import { clientCollections } from './collections.ts'
 import { entries } from './entries.ts'
 import { largeValues } from './large-values.ts'
 import { locks } from './locks.ts'
@@ -15,6 +16,7 @@ export const rows: readonly Row[] = [
   ...entries,
   tagged,
   transaction,
+  clientCollections,
   ...locks,
   ...adapters,
   ...nextJs,

@@ -217,7 +217,7 @@ const sizesAndCounts: readonly Row[] = [
   ],
   [
     'reply of `MGET` or `EXEC`',
-    `${size('redis-commands/reply', 'REPLY_BYTES_MAX')}; for \`EXEC\` also ${count('redis-commands/reply', 'REPLY_VALUES_MAX')} values`,
+    `${size('redis-commands/reply-size', 'REPLY_BYTES_MAX')}; for \`EXEC\` also ${count('redis-commands/reply-size', 'REPLY_VALUES_MAX')} values`,
     '`ERR`',
   ],
   [

@@ -15,7 +15,7 @@ import type { Duration } from './api/duration.ts'
 import { keyBytes } from './api/key.ts'
 import { namedError } from './api/named-error.ts'
 import { checkOptions } from './api/option-rules.ts'
-import type { Key, OperationOptions } from './api/options.ts'
+import type { Key } from './api/options.ts'
 import { ttlOf } from './api/ttl.ts'
 import { decodePolicyOf, type QuorateCacheOptions } from './cache-options.ts'
 import { unlessClosing } from './closing.ts'
@@ -130,10 +130,7 @@ class DirectRunner implements CollectionRunner {
           isAddition: kind === 'addition',
           keys: this.#keys,
         }
-        const [reply] = await this.#options.operations.runProgram(
-          operation,
-          (options ?? none) as OperationOptions<Duration>,
-        )
+        const [reply] = await this.#options.operations.runProgram(operation, options ?? none)
         return resultOf(succeeded(reply))
       } catch (error) {
         throw namedError(error, method, this.#name)

@@ -116,7 +116,6 @@ export class BundledCall extends Call {
 }
 
 export class CarrierCall extends ProgramCall {
-  readonly isCarrier = true
   /** The calls that had not ended when the carrier began. Invariant: at least one. */
   readonly calls: readonly BundledCall[]
   /** The number of those that have not failed. */
@@ -140,6 +139,10 @@ export class CarrierCall extends ProgramCall {
       // The write window adapts to the bytes that were answered.
       this.length += call.length
     }
+  }
+
+  override get isCarrier(): boolean {
+    return true
   }
 
   /** A call can end while its bundle waits in a link, and it must then not be sent. */

@@ -215,6 +215,11 @@ export abstract class Call implements DraftOwner {
     return false
   }
 
+  /** Whether the call sends calls on collections. See `CarrierCall`. */
+  get isCarrier(): boolean {
+    return false
+  }
+
   /** Whether the write ends when its own quota of pinned entries is full, as a Redis command does, instead of waiting for a deletion. */
   get failsWhenFull(): boolean {
     return false

@@ -1,7 +1,6 @@
 // Decides whether, where and when to retry after a refusal.
 import type { ErrorCode } from '@quorate/protocol'
 import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, BACKOFF_ROUNDS_MAX } from '../limits.ts'
-import { CarrierCall } from './bundled-call.ts'
 import type { Call, Request } from './call.ts'
 import type { Failure } from './outcome.ts'
 
@@ -96,7 +95,7 @@ const generalOverloads: ReadonlySet<Failure['reason']> = new Set([
 
 /** The Redis port has a request for each connection at most. A carrier could turn into hundreds, and so backs off instead. */
 const isWorthSplitting = (call: Call, failure: Failure): boolean =>
-  mayConcernOnePart(failure) && !(call instanceof CarrierCall && generalOverloads.has(failure.reason))
+  mayConcernOnePart(failure) && !(call.isCarrier && generalOverloads.has(failure.reason))
 
 /** Whether the refusal ends a call that has no open attempt. */
 export const endsCall = (call: Call, failure: Failure): boolean =>

@@ -86,14 +86,17 @@ export abstract class CollectionHandle<Element> implements CollectionOf<Element>
     name: string,
     resultOf: (found: readonly Reply[]) => Page,
   ): AsyncGenerator<Page> {
-    let cursor = '0'
-    const pageIn = (reply: Reply): Page => {
+    const pageIn = (reply: Reply): [string, Page] => {
       const [next, found] = listIn(reply)
-      cursor = bytesIn(next).toString()
-      return resultOf(listIn(found))
+      return [bytesIn(next).toString(), resultOf(listIn(found))]
     }
-    do yield await this.page(this.command(name, [cursor, 'count', String(PAGE_COUNT_MAX)]), pageIn)
-    while (cursor !== '0')
+    let cursor = '0'
+    do {
+      const command = this.command(name, [cursor, 'count', String(PAGE_COUNT_MAX)])
+      const [next, page] = await this.page(command, pageIn)
+      cursor = next
+      yield page
+    } while (cursor !== '0')
   }
 }
 

@@ -26,7 +26,10 @@ function parseJson(bytes: Uint8Array): unknown {
 }
 
 /** Each function throws if the bytes do not have its format. */
-export const elementFormats: { json(bytes: Uint8Array): unknown; text(bytes: Uint8Array): string } = {
+export const elementFormats: {
+  readonly json: (bytes: Uint8Array) => unknown
+  readonly text: (bytes: Uint8Array) => string
+} = {
   json: parseJson,
   text: (bytes) => utf8.decode(bytes),
 }

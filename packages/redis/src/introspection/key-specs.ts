@@ -1,6 +1,6 @@
 // Describes where the keys of a command are, in the two forms of COMMAND INFO. Position 0 is the command's name, and -1 its last argument.
 import { MapReply, type Reply, SetReply, StatusReply } from '@quorate/protocol'
-import { type CommandSpec } from '@quorate/redis-commands'
+import type { CommandSpec } from '@quorate/redis-commands'
 import { keyFlags } from './traits.ts'
 
 export type KeyPositions = Pick<CommandSpec, 'keyAt' | 'keys' | 'isReadOnly'>

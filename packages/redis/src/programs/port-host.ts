@@ -1,5 +1,5 @@
 // The host of one run at the port. It answers from the reads that the port has made so far, and guesses that any other key is missing.
-import { type ProgramHost } from '@quorate/redis-commands'
+import type { ProgramHost } from '@quorate/redis-commands'
 import {
   bufferOf,
   type ChannelMessage,

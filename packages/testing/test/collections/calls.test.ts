@@ -128,7 +128,9 @@ test('a Redis client and the collections read what the other has written', async
   const cache = await open()
   await cache.list('line').pushMany([{ a: 1 }, 'text', 7])
   await cache.list('line', { codec: 'text' }).push('plain')
-  expect(String(await redis(cache, 'lrange', 'line', '0', '-1'))).toBe('{"a":1},"text",7,plain')
+  expect(await redis(cache, 'lrange', 'line', '0', '-1')).toEqual(
+    ['{"a":1}', '"text"', '7', 'plain'].map((text) => Buffer.from(text)),
+  )
   await redis(cache, 'hset', 'user', 'name', 'ada', 'id', '9007199254740993', 'age', '36')
   expect(await cache.hash('user').get('age')).toBe(36)
   for (const field of ['name', 'id'])
@@ -195,7 +197,7 @@ test('a value comes back as it was set, or the write fails', async () => {
 
 test('wrong arguments are refused before anything is sent, and the error names the call', async () => {
   const cache = await open()
-  const [board, line, user] = [cache.sortedSet('k'), cache.list('k'), cache.hash('k')] as any[]
+  const [board, line, user] = [cache.sortedSet('k'), cache.list('k'), cache.hash('k')]
   const calls = [
     () => board.add(5, 5),
     () => board.add('\uD800', 5),

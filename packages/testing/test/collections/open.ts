@@ -13,7 +13,7 @@ export async function open(options?: TestCacheOptions): Promise<TestClient> {
 export async function redis(cache: object, ...words: (string | Buffer)[]) {
   const command = nativeCommand(words)
   const body = encodeProgram({ commands: [command] })
-  const { reply } = await (cache as RawClient).runProgram({ key: command.argv[1]!, body, isReadOnly: false })
+  const { reply } = await (cache as RawClient).runProgram({ key: command.argv[1], body, isReadOnly: false })
   const decoded = decodeProgramReply(reply)
   return decoded.type === 'ran' ? decoded.replies[0] : decoded
 }

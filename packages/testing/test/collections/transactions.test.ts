@@ -27,9 +27,9 @@ test('a function reads and changes collections beside plain keys', async () => {
   ])
 })
 
-test.each<[string, (tx: Transaction, line: any) => void]>([
+test.each([
   ['a plain key', (tx) => tx.set('{t}copy', 1)],
-  ['the collection', (tx, line) => tx.on<number>(line).push(9)],
+  ['the collection', (tx, line) => tx.on(line).push(9)],
 ])('a function that writes %s starts over if the collection that it has read changes', async (_, write) => {
   const { cache, other, line } = await start()
   const sizes: number[] = []
@@ -191,7 +191,7 @@ test('del and touch keep their order with the changes of the collection', async 
 
 test('tx refuses what it cannot do, even if the function catches the error', async () => {
   const { cache, other, line } = await start()
-  const mistakes: ((tx: any) => unknown)[] = [
+  const mistakes = [
     (tx) => (tx.on(line).push(1), tx.on(line).size()),
     (tx) => (tx.del('{t}line'), tx.on(line).size()),
     (tx) => (tx.on(line).push(1), tx.get('{t}line')),
@@ -248,13 +248,13 @@ test('plain keys end up the same whether or not the transaction also uses a coll
   let count = 0
   async function outcomeOf(preparation: string, names: string[], usesCollection: boolean) {
     const tag = `{${(count += 1)}}`
-    await preparations[preparation]!(`${tag}key`)
+    await preparations[preparation](`${tag}key`)
     await cache.advanceTime(20)
     const results = await cache
       .transaction(async (tx) => {
         if (usesCollection) tx.on(cache.list(`${tag}line`)).push(await tx.on(cache.list(`${tag}line`)).size())
         const seen = []
-        for (const name of names) seen.push(await calls[name]!(tx, `${tag}key`))
+        for (const name of names) seen.push(await calls[name](tx, `${tag}key`))
         return seen
       })
       .catch((error: { code: string }) => error.code)

@@ -1,6 +1,6 @@
 // Keeps a reply that is too large for a session in rows of the program's slot (docs/internals/programs.md, "Replies"). The rows are
 // the pages of a collection without a head, so they move with the slot, and the collector frees them when their owner record's time is up.
-import { type ProgramHost, type ProgramOutcome } from '@quorate/redis-commands'
+import type { ProgramHost, ProgramOutcome } from '@quorate/redis-commands'
 import {
   COLLECTION_ID_BYTES,
   compareBytes,

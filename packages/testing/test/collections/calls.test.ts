@@ -303,6 +303,16 @@ test('calls fail while the cache is away, and close waits for those in flight', 
   await expect(other.list('line').size()).rejects.toMatchObject(refused('CLOSED'))
 })
 
+test("getOrSet resolves with its loader's value if the key has become a collection during the load", async () => {
+  const cache = await open()
+  const load = async () => {
+    await cache.list('key').push('element')
+    return 'loaded'
+  }
+  expect(await cache.getOrSet('key', load)).toBe('loaded')
+  expect(await cache.list('key').range(0, -1)).toEqual(['element'])
+})
+
 test('a near cache loses a key that becomes a collection', async () => {
   const cache = await open({ nearCacheBytes: 1_000_000, consistency: 'lease' })
   for (const _ of upTo(3)) expect(await cache.get('k')).toBeUndefined()

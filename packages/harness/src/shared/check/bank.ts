@@ -1,8 +1,10 @@
 // Judges one bank of the workload `bank`: every run of a function sees a state that whole payments can leave, and each payment is applied
 // as often as its caller was told.
 //
-// A payment appends its amount to a receipt of its own, in the same commit. So the receipts show how often each payment was applied, and
-// they determine every balance. No check needs a search.
+// A payment appends a line to the bank's ledger, which is a list, in the same commit. A payment without collections appends it to the
+// slips of its paying account instead, which are a plain value. So the lines show how often each payment was applied, and they determine
+// every balance. No check needs a search.
+import { isDeepStrictEqual } from 'node:util'
 import { checkTotal } from './transfers.ts'
 import { type Violation, violationsOf } from './violation.ts'
 
@@ -20,33 +22,47 @@ export const ALL_ACCOUNTS: readonly string[] = [...SINGLE_ACCOUNTS, ...JOINT_ACC
 export type Balances = ReadonlyMap<string, number>
 
 export interface Payment {
-  /** The name of its receipt. */
-  readonly receipt: string
+  readonly id: number
   readonly from: string
   readonly to: string
   /** The amount that the caller was told, or 0 if it was told that nothing was done. It stays `unknown` if the caller crashes. */
   paid: number | 'unknown'
 }
 
-/** Returns the text that a payment appends to its receipt. */
-export const receiptLine = (amount: number): string => `${amount};`
+export type PaymentLine = readonly [payment: number, amount: number]
+
+/** The lines that a reader has seen at one moment. The ledger only grows, so its size stands for its lines. */
+export interface Books {
+  readonly size: number
+  /** Those of all accounts. */
+  readonly slips: readonly PaymentLine[]
+}
 
 export const sumOf = (balances: Balances, accounts: readonly string[]): number =>
   accounts.reduce((sum, account) => sum + (balances.get(account) ?? 0), 0)
 
 export class BankChecker {
   readonly violations: Violation[] = []
-  readonly payments: Payment[] = []
+  readonly #payments: Payment[] = []
   readonly #name: string
+  /** The lines of the ledger that any reader has seen, from its beginning. */
+  readonly #ledger: PaymentLine[] = []
+  /** Invariant: element `n` has the sums of the first `n` lines of `#ledger`. */
+  readonly #sums: Balances[] = [new Map()]
 
   constructor(name: string) {
     this.#name = name
   }
 
+  /** The ledger has at least this size from now on. */
+  get knownSize(): number {
+    return this.#ledger.length
+  }
+
   /** Registers a payment. Call it before anything is sent. */
   begin(from: string, to: string): Payment {
-    const payment: Payment = { receipt: `receipt-${this.payments.length}`, from, to, paid: 'unknown' }
-    this.payments.push(payment)
+    const payment: Payment = { id: this.#payments.length, from, to, paid: 'unknown' }
+    this.#payments.push(payment)
     return payment
   }
 
@@ -60,30 +76,61 @@ export class BankChecker {
       this.report(`write skew: for ${reader}, the joint accounts sum to ${joint}`)
   }
 
-  /** Checks a receipt that was read after its payment had ended, and returns the amounts in it. */
-  checkReceipt({ receipt, paid }: Payment, text: string = ''): number[] {
-    const amounts = text.split(';').slice(0, -1).map(Number)
-    if (amounts.length > 1) this.report(`the payment of ${receipt} was applied ${amounts.length} times`)
-    else if (paid !== 'unknown' && paid !== (amounts[0] ?? 0))
-      this.report(`${receipt} shows ${amounts[0] ?? 'nothing'}, but its caller was told ${paid || 'nothing'}`)
-    return amounts
+  /** Records the ledger's lines from index `start` on, which must not exceed `knownSize`. They must agree with those of other readers. */
+  checkRange(reader: string, start: number, lines: readonly PaymentLine[]): void {
+    for (const [offset, line] of lines.entries()) {
+      const at = start + offset
+      const known = this.#ledger[at]
+      if (known === undefined) {
+        this.#ledger.push(line)
+        this.#sums.push(this.#sumsAfter(at, [line]))
+      } else if (!isDeepStrictEqual(line, known))
+        this.report(`for ${reader}, line ${at} of the ledger is ${line.join()}, but it was ${known.join()}`)
+    }
   }
 
-  /** Checks the last state. `receipts` has the text of each receipt that exists, from the same moment as `balances`. */
-  checkLedger(balances: Balances, receipts: ReadonlyMap<string, string | undefined>): void {
-    const expected = new Map<string, number>()
-    for (const payment of this.payments)
-      for (const amount of this.checkReceipt(payment, receipts.get(payment.receipt))) {
-        expected.set(payment.from, (expected.get(payment.from) ?? 0) - amount)
-        expected.set(payment.to, (expected.get(payment.to) ?? 0) + amount)
-      }
-    for (const account of ALL_ACCOUNTS) {
-      const [found, due] = [balances.get(account) ?? 0, expected.get(account) ?? 0]
-      if (found !== due) this.report(`account ${account} has ${found}, but its receipts add up to ${due}`)
+  /** Checks that the lines add up to each balance that the reader has seen, unless nobody has read as many lines yet. */
+  checkBooks(reader: string, balances: Balances, { size, slips }: Books): void {
+    if (size > this.knownSize) return
+    const sums = this.#sumsAfter(size, slips)
+    for (const [account, found] of balances) {
+      const due = sums.get(account) ?? 0
+      if (found !== due)
+        this.report(`for ${reader}, account ${account} has ${found}, but its lines add up to ${due}`)
+    }
+  }
+
+  /** Checks the lines of payments that had ended before the books were read. By default these are all. */
+  checkPayments({ size, slips }: Books, payments: readonly Payment[] = this.#payments): void {
+    const ids = new Set(payments.map(({ id }) => id))
+    const own = [...this.#ledger.slice(0, size), ...slips].filter(([id]) => ids.has(id))
+    const linesById = Map.groupBy(own, ([id]) => id)
+    for (const { id, paid } of payments) {
+      const lines = linesById.get(id) ?? []
+      const amount = lines[0]?.[1] ?? 0
+      if (lines.length > 1) this.report(`payment ${id} was applied ${lines.length} times`)
+      else if (paid !== 'unknown' && paid !== amount)
+        this.report(
+          `payment ${id} shows ${amount || 'nothing'}, but its caller was told ${paid || 'nothing'}`,
+        )
     }
   }
 
   report(message: string): void {
     if (this.violations.length < VIOLATIONS_MAX) this.violations.push(violation(`${this.#name}: ${message}`))
+  }
+
+  /** Returns the balances that the first `size` lines of the ledger and the further lines leave. */
+  #sumsAfter(size: number, further: readonly PaymentLine[]): Balances {
+    const sums = new Map(this.#sums[size])
+    for (const [id, amount] of further) {
+      const payment = this.#payments[id]
+      if (payment === undefined) this.report(`nobody has ordered payment ${id}`)
+      else {
+        sums.set(payment.from, (sums.get(payment.from) ?? 0) - amount)
+        sums.set(payment.to, (sums.get(payment.to) ?? 0) + amount)
+      }
+    }
+    return sums
   }
 }

@@ -1,6 +1,7 @@
 // The Redis client of the workload `bank`. It pays with MULTI, or with WATCH and MULTI, at the plain port.
-import { ALL_ACCOUNTS, type BankChecker, receiptLine } from '../check/bank.ts'
+import { ALL_ACCOUNTS, type BankChecker, type PaymentLine } from '../check/bank.ts'
 import type { PlainPorts } from '../store/store.ts'
+import { LEDGER } from './bank-reader.ts'
 import { amountOf, balancesAfter, drawOrder, type Order } from './bank-orders.ts'
 import { endOf, PlainPortClient, type SentPipeline, valuesIn } from './plain-port-client.ts'
 import type { Argv } from './program-calls.ts'
@@ -72,11 +73,11 @@ export class RedisPayer {
     after?: SentPipeline,
   ): Promise<boolean> {
     const payment = this.#checker.begin(from, to)
-    const receipt = ['APPEND', this.#prefix + payment.receipt, receiptLine(amount)]
+    const line = JSON.stringify([payment.id, amount] satisfies PaymentLine)
     const { replies } = await this.#send(
       worker,
-      payment.receipt,
-      [['MULTI'], ...writes, receipt, ['EXEC']],
+      `payment-${payment.id}`,
+      [['MULTI'], ...writes, ['RPUSH', this.#prefix + LEDGER, line], ['EXEC']],
       after,
     )
     const executed = replies.at(-1)

@@ -1,15 +1,15 @@
-// Clients move money with `transaction`, and audit the accounts over several rounds of reads. One bank is a database, in which a Redis
-// client pays too, and the other is a hash tag. `../check/bank.ts` judges each bank.
+// Clients move money with `transaction`, and audit the accounts and the ledger over several rounds of reads. One bank is a database, in
+// which a Redis client pays too, and the other is a hash tag. `../check/bank.ts` judges each bank.
 import type { Cache, OperationOptions, RedisDatabase, Transaction } from '@quorate/client'
 import { QuorateError, slotOf } from '@quorate/protocol'
-import { isDeepStrictEqual } from 'node:util'
-import { ALL_ACCOUNTS, type Balances, BankChecker, type Payment, receiptLine } from '../check/bank.ts'
+import { ALL_ACCOUNTS, BankChecker, type Payment, type PaymentLine } from '../check/bank.ts'
 import type { Finding, Violation } from '../check/violation.ts'
 import type { Operation } from '../history/history.ts'
 import { unanswered } from '../store/client.ts'
 import type { PlainPorts } from '../store/store.ts'
 import { RedisPayer } from './bank-at-port.ts'
 import { amountOf, balancesAfter, drawOrder, type Order } from './bank-orders.ts'
+import { type BankRead, BankReader, LEDGER, type OpenedBank, slipsOf } from './bank-reader.ts'
 import { cacheOf } from './cache-of.ts'
 import type { Clients } from './clients.ts'
 import { answered, outcomeOfError, PINNED_DATABASE, storedKey, untilAnswered } from './program-calls.ts'
@@ -26,8 +26,10 @@ const PLACES = [
   { database: 0, prefix: `${PREFIX}{key-1}` },
 ] as const
 const THINK_MS = 20
-/** A function pauses this long on average after a round of reads, so that others write meanwhile. */
-const PAUSE_MS_MEAN = 3
+/** A transaction without collections takes another path, so some payments and audits leave the ledger alone. */
+const PLAIN_PROBABILITY = 0.3
+/** An audit reads up to this many lines that others have already seen. */
+const OVERLAP_MAX = 8
 const AUDIT_PROBABILITY = 0.3
 const THROW_PROBABILITY = 0.05
 /** Few faults strike during a commit, so some callers abort about then. Their commits have an unknown outcome, and most are applied. */
@@ -37,7 +39,7 @@ const ABORT_MS_MEAN = 1
 const HURRY_PROBABILITY = 0.25
 const HURRIED_MS = [2, 200] as const
 /** No fault explains these errors. A conflict must start the function over, and never reach the caller. */
-const UNEXPECTED_CODE = /_INVALID$|^WRONG_TYPE$|^CONFLICT$|^MIXED_VERSIONS$/
+const UNEXPECTED_CODE = /_INVALID$|^WRONG_TYPE$|^CONFLICT$|^VALUE_TOO_LARGE$/
 
 /** The exception of a function that throws on purpose. */
 class Cancelled extends Error {}
@@ -50,6 +52,11 @@ interface Bank {
   commits: number
   /** The latest of those payments. */
   latest: Payment | null
+}
+
+interface BankCall extends OperationOptions {
+  /** False if the function uses no collection. */
+  readonly hasLedger: boolean
 }
 
 export const bank: Workload = {
@@ -77,6 +84,9 @@ class BankLoad implements Load {
   readonly #redis: RedisPayer
   readonly #counts = {
     'audits by functions': 0,
+    'audits of the ledger': 0,
+    'payments without collections': 0,
+    'functions refused for the level': 0,
     'runs of audits discarded': 0,
     'runs of payments discarded': 0,
     'payments with an unknown outcome': 0,
@@ -121,11 +131,13 @@ class BankLoad implements Load {
     const counts = this.#counts
     const redis = this.#redis.counts
     const discarded = counts['runs of audits discarded'] + counts['runs of payments discarded']
+    const ledgerCalls = counts['audits of the ledger'] + counts['functions refused for the level']
     return [
       ...this.#banks.flatMap(({ commits, prefix }) =>
         requireCoverage(commits > 0, NAME, `no function committed a payment in ${prefix}`),
       ),
       ...requireCoverage(counts['audits by functions'] > 0, NAME, 'no audit was answered'),
+      ...requireCoverage(ledgerCalls > 0, NAME, 'no audit has read the ledger'),
       ...requireCoverage(discarded > 0, NAME, 'no function met a conflict'),
       ...requireCoverage(redis['payments by MULTI'] > 0, NAME, 'no MULTI was acknowledged'),
     ]
@@ -145,67 +157,79 @@ class BankLoad implements Load {
     const { random } = worker
     const one = random.pick(this.#banks)
     const options = random.chance(HURRY_PROBABILITY) ? { timeout: random.wholeOfAnyScale(...HURRIED_MS) } : {}
+    const call = { ...options, hasLedger: !random.chance(PLAIN_PROBABILITY) }
     return random.chance(AUDIT_PROBABILITY)
-      ? this.#audit(worker, one, options)
-      : this.#pay(worker, one, drawOrder(random), options)
+      ? this.#audit(worker, one, call)
+      : this.#pay(worker, one, drawOrder(random), call)
   }
 
-  async #pay(worker: Worker, one: Bank, order: Order, options: OperationOptions): Promise<void> {
-    const { checker, prefix } = one
+  async #pay(worker: Worker, one: Bank, order: Order, call: BankCall): Promise<void> {
+    const opened = openedBy(worker, one)
+    const { checker, prefix, ledger } = opened
     const payment = checker.begin(order.from, order.to)
-    const receipt = prefix + payment.receipt
     const { random, clock } = worker
     const [throws, aborts] = [random.chance(THROW_PROBABILITY), random.chance(ABORT_PROBABILITY)]
     const abort = new AbortController()
     let runs = 0
     const pay = async (tx: Transaction): Promise<number> => {
       runs += 1
-      const [balances, lines = ''] = await Promise.all([
-        readAccounts(worker, one, tx, order.reads),
-        tx.get<string>(receipt),
-      ])
+      const reader = new BankReader(worker, opened, tx)
+      await Promise.all([reader.read(order.reads), reader.readSlips(call.hasLedger ? [] : [order.from])])
+      const { balances, slips } = reader
       const amount = amountOf(order, balances)
       if (amount === 0) return 0
       for (const [account, balance] of balancesAfter(order, balances))
         if (balance === 0) tx.del(prefix + account)
         else tx.set(prefix + account, balance)
-      tx.set(receipt, lines + receiptLine(amount))
+      const line: PaymentLine = [payment.id, amount]
+      if (call.hasLedger) tx.on(ledger).push(line)
+      else tx.set(prefix + slipsOf(order.from), [...(slips ?? []), line])
       if (throws) throw new Cancelled()
       if (aborts) void clock.sleep(random.exponential(ABORT_MS_MEAN)).then(() => abort.abort())
       return amount
     }
-    const spec = { f: 'set', key: prefix, argument: payment.receipt } as const
+    const spec = { f: 'set', key: prefix, argument: `payment-${payment.id}` } as const
     const { operation, result = 0 } = await this.#transact(worker, one, spec, pay, {
-      ...options,
+      ...call,
       signal: abort.signal,
     })
     this.#counts['runs of payments discarded'] += Math.max(0, runs - 1)
     if (operation.type === 'info') this.#counts['payments with an unknown outcome'] += 1
     else payment.paid = result
     if (result === 0) return
+    if (!call.hasLedger) this.#counts['payments without collections'] += 1
     one.commits += 1
     one.latest = payment
   }
 
-  /** Reads all accounts, and the receipt of a payment that ended before the call. Resolves with undefined if the call fails. */
-  async #audit(worker: Worker, one: Bank, options: OperationOptions = {}): Promise<Balances | undefined> {
+  /** Resolves with the reader of the last run, or with undefined if the call fails. */
+  async #audit(worker: Worker, one: Bank, call: BankCall): Promise<BankReader | undefined> {
+    const { random } = worker
     const { checker, prefix, latest } = one
-    const accounts = worker.random.shuffle(ALL_ACCOUNTS)
+    const { knownSize } = checker
+    const range = { start: Math.max(0, knownSize - random.wholeBetween(1, OVERLAP_MAX)) }
+    const ofLedger = random.pick<BankRead[]>([[range], [range, { start: 'size' }]])
+    const reads = random.shuffle([...ALL_ACCOUNTS, ...(call.hasLedger ? ofLedger : [])])
     let runs = 0
-    const audit = async (tx: Transaction): Promise<Balances> => {
+    const audit = async (tx: Transaction): Promise<BankReader> => {
       runs += 1
-      const [balances] = await Promise.all([
-        readAccounts(worker, one, tx, accounts),
-        latest && tx.get<string>(prefix + latest.receipt).then((text) => checker.checkReceipt(latest, text)),
-      ])
-      return balances
+      const reader = new BankReader(worker, openedBy(worker, one), tx)
+      // The slips share the first round, unless it is the ledger's.
+      if (typeof reads[0] !== 'string') await reader.readSlips()
+      await Promise.all([reader.slips ?? reader.readSlips(), reader.read(reads)])
+      const { size, slips } = reader
+      if (size === null || slips === null) return reader
+      if (size < knownSize) checker.report(`the ledger has shrunk from ${knownSize} lines to ${size}`)
+      if (latest !== null) checker.checkPayments({ size, slips }, [latest])
+      return reader
     }
-    const { operation, result } = await this.#transact(worker, one, { f: 'get', key: prefix }, audit, options)
-    // The receipt is read in the first round, so it allows no further run.
-    if (runs > accounts.length) checker.report(`an audit of ${accounts.length} accounts ran ${runs} times`)
+    const { operation, result } = await this.#transact(worker, one, { f: 'get', key: prefix }, audit, call)
+    // Each run gets further by at least one round, and the slips may have their own.
+    if (runs > reads.length + 1) checker.report(`an audit with ${reads.length} reads ran ${runs} times`)
     if (operation.type === 'info') checker.report(`an audit rejected with ${operation.error} as unknown`)
     this.#counts['runs of audits discarded'] += Math.max(0, runs - 1)
     if (operation.type === 'ok') this.#counts['audits by functions'] += 1
+    if (operation.type === 'ok' && call.hasLedger) this.#counts['audits of the ledger'] += 1
     return result
   }
 
@@ -215,7 +239,7 @@ class BankLoad implements Load {
     one: Bank,
     spec: OperationSpec,
     fn: (tx: Transaction) => Promise<Result>,
-    options: OperationOptions,
+    { hasLedger, ...options }: BankCall,
   ): Promise<{ operation: Operation; result: Result | undefined }> {
     let result: Result | undefined
     const operation = await worker.run(spec, async () => {
@@ -225,21 +249,29 @@ class BankLoad implements Load {
       } catch (error) {
         if (error instanceof Cancelled) return unanswered('fail', 'CANCELLED')
         if (error instanceof QuorateError && UNEXPECTED_CODE.test(error.code)) throw error
+        if (error instanceof QuorateError && error.code === 'MIXED_VERSIONS') {
+          if (!hasLedger || this.#context.hasOlderNodes !== true) throw error
+          this.#counts['functions refused for the level'] += 1
+        }
         return outcomeOfError(error)
       }
     })
     return { operation, result }
   }
 
-  /** Resolves with undefined if it must be repeated: a payment with an unknown outcome may still be applied between its reads. */
+  /**
+   * Reads the ledger outside the function, because the cluster may still lack the level for that. Resolves with undefined if it must be
+   * repeated: a payment with an unknown outcome may still be applied between its reads.
+   */
   async #checkLedger(worker: Worker, one: Bank): Promise<true | undefined> {
-    const { checker, prefix } = one
-    const names = checker.payments.map(({ receipt }) => receipt)
-    const balances = await this.#audit(worker, one)
-    if (balances === undefined) return undefined
-    const found = await viewOf(worker, one).getMany<string>(names.map((name) => prefix + name))
-    if (!isDeepStrictEqual(balances, await this.#audit(worker, one))) return undefined
-    checker.checkLedger(balances, new Map(names.map((name) => [name, found.get(prefix + name)])))
+    const { checker, ledger } = openedBy(worker, one)
+    const lines = await ledger.range(0, -1)
+    const reader = await this.#audit(worker, one, { hasLedger: false })
+    if (reader?.slips == null || (await ledger.size()) !== lines.length) return undefined
+    const books = { size: lines.length, slips: reader.slips }
+    checker.checkRange('the last audit', 0, lines)
+    checker.checkBooks('the last audit', reader.balances, books)
+    checker.checkPayments(books)
     return true
   }
 }
@@ -254,24 +286,7 @@ const viewOf = ({ client }: Worker, { database }: Bank): Cache | RedisDatabase =
 const nativeAccountsOf = ({ database, prefix }: Bank): string[] =>
   ALL_ACCOUNTS.map((account) => storedKey(database, prefix + account).toString())
 
-/** Reads the accounts in rounds of random sizes. It checks them inside the function, so that a run that is discarded is checked too. */
-async function readAccounts(
-  { name, random, clock }: Worker,
-  { prefix, checker }: Bank,
-  tx: Transaction,
-  accounts: readonly string[],
-): Promise<Balances> {
-  const balances = new Map<string, number>()
-  const read = async (account: string): Promise<void> => {
-    const entry = await tx.getEntry<number>(prefix + account)
-    // Only a placeholder has a deadline. An account that inherited it would lose its money long after the run.
-    if (entry?.expiresAt !== undefined) checker.report(`account ${account} has a deadline`)
-    balances.set(account, entry?.value ?? 0)
-  }
-  while (balances.size < accounts.length) {
-    await Promise.all(accounts.slice(balances.size, balances.size + random.wholeBetween(1, 3)).map(read))
-    checker.checkView(`a function of ${name} at ${clock.nowMs().toFixed(2)} ms`, balances)
-    await clock.sleep(random.exponential(PAUSE_MS_MEAN))
-  }
-  return balances
+function openedBy(worker: Worker, one: Bank): OpenedBank {
+  const { prefix, checker } = one
+  return { prefix, checker, ledger: viewOf(worker, one).list(prefix + LEDGER) }
 }

@@ -103,6 +103,8 @@ export interface RunContext {
   readonly maxBytes?: number
   /** True in a simulated run in which most programs are large. Default false. */
   readonly hasLargePrograms?: boolean
+  /** True in a simulated run whose cluster may lack the newest level, because some nodes run an older release. Default false. */
+  readonly hasOlderNodes?: boolean
   /** How Redis workloads connect. Only the simulator varies it. */
   readonly tenant: Tenant
   /** Connects clients, and lets each of them repeat `step` until they are stopped. */

@@ -65,6 +65,7 @@ export class ClientFleet {
   #evictions: WorkloadContext['evictions']
   #largeProgramShare = 0
   #maxBytes = 0
+  #hasOlderNodes = false
   #tenant = defaultTenant
   #workloads: readonly Workload[] = []
   /** The number of reads outside the prefixes of the token that the nodes have refused. */
@@ -94,7 +95,9 @@ export class ClientFleet {
       maxBytes = 0,
       tenant = defaultTenant,
     }: Partial<Pick<RunPlan, 'largeProgramShare' | 'maxBytes' | 'tenant'>> = {},
+    hasOlderNodes = false,
   ): void {
+    this.#hasOlderNodes = hasOlderNodes
     this.#tenant = tenant
     this.#workloads = mix.map(({ workload }) => workload)
     this.#largeProgramShare = largeProgramShare
@@ -247,6 +250,7 @@ export class ClientFleet {
       applied: this.#invariants.applied,
       commandLog: this.#invariants.commandLog,
       maxBytes: this.#maxBytes,
+      hasOlderNodes: this.#hasOlderNodes,
       hasLargePrograms: this.#largeProgramShare > 0,
       repeat: (name, step, options) => {
         const group = new ClientGroup(clientWorld, name, step, { count: clients, ...options })

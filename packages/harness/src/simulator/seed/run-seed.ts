@@ -215,6 +215,7 @@ class SeedRun {
       raiseAtMs === undefined ? mix : startingAfterRaise(mix, cluster, raiseAtMs),
       evictions,
       plan,
+      raiseAtMs !== undefined || this.#options.otherBuild !== undefined,
     )
     if (hasOwnLoad(plan)) await world.pass(WARM_UP_MS)
     this.#loadFromMs = world.time.nowMs

@@ -9,6 +9,8 @@ it('functions and Redis clients conserve money, and apply each payment as often 
   expect(violations).toEqual([])
   expect(slotsMoved).toBeGreaterThan(0)
   for (const name of [
+    'audits of the ledger',
+    'payments without collections',
     'runs of audits discarded',
     'payments with an unknown outcome',
     'payments by WATCH',

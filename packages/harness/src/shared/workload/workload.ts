@@ -96,7 +96,7 @@ export interface RunContext {
   /** The store's evictions so far, across all workloads. Absent if the store has no size limit. */
   readonly evictions?: readonly Operation[] | undefined
   /** The changes that the shards have applied so far. Present only in the simulator, and only with `readsChanges`. */
-  readonly applied?: Pick<AppliedChanges, 'of'> | undefined
+  readonly applied?: Pick<AppliedChanges, 'of' | 'followList'> | undefined
   /** The Redis commands that the shards have committed. Present only in the simulator, and only with `commandLog`. */
   readonly commandLog?: CommandLog | undefined
   /** The cluster's size limit, or 0 for none. Present only in the simulator. */

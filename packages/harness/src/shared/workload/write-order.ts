@@ -1,11 +1,12 @@
 // Each client calls series of writes on a few keys of its own, and awaits none before it calls the next. `../check/write-order.ts` judges
-// their order by the logs. A tagged value must also be gone after the same client's later `invalidate`.
+// their order by the logs. A tagged value must also be gone after the same client's later `invalidate`. Some of the keys are lists,
+// whose pushes travel in bundles of programs.
 //
 // Some writes are aborted or have short timeouts. In the middle of a series, the client's connections may stall, break or slow down, and a
 // shard may lose its session. The cache is small enough that the nodes refuse some pinned writes.
 //
 // After the faults, each surviving client calls one more series with every form of write, and all must succeed. A series of plain writes
-// of one key must then take about as long as one write.
+// or pushes of one key must then take about as long as one write.
 import { limits } from '@quorate/protocol'
 import { type Violation, violationsOf } from '../check/violation.ts'
 import { checkWriteOrder } from '../check/write-order.ts'
@@ -23,10 +24,13 @@ import {
   LARGE_LENGTH,
   ORDERED_PREFIX,
   plainWrite,
+  pushWrite,
+  seriesKinds,
   type SeriesRun,
   SeriesWriter,
   taggedWrite,
-  weightedForms,
+  type Target,
+  type WriteForm,
   writeForms,
 } from './write-series.ts'
 
@@ -38,11 +42,9 @@ const SAME_KEY_PROBABILITY = 0.7
 /** The other writes are called in the same turn as the write before. */
 const GAP_PROBABILITY = 0.3
 const GAP_MS = [1, 300] as const
-/** Few series have a burst of plain writes, which may need a second session. */
+/** Few series have a burst of plain writes, which may need a second session, or of pushes, which need several bundles. */
 const BURST_PROBABILITY = 0.003
 const BURST_LENGTH = [limits.sessionWindow - 20, limits.sessionWindow + 200] as const
-/** The probability for each write that a fault of the client's connections begins just before it. */
-const LINK_FAULT_PROBABILITY = 0.04
 const SESSION_LOSS_PROBABILITY = 0.015
 /** The longer stalls make the client replace its silent connection. */
 const STALL_MS = [20, 2_500] as const
@@ -126,7 +128,9 @@ class OrderLoad implements Load {
     const counts: Record<string, number> = { 'link faults within a series': this.#linkFaults }
     for (const { outcome, code, form } of [...this.#run.writes.values()].flat()) {
       const names = [`ordered writes ${outcome}`]
-      if (outcome === 'ok' && form.startsWith('large')) names.push('ordered large writes')
+      if (outcome === 'ok' && form.startsWith('large'))
+        names.push(form === 'large push' ? 'ordered large pushes' : 'ordered large writes')
+      if (form.endsWith('push')) names.push(`ordered pushes ${outcome}`)
       if (code !== null) names.push(`ordered ${code}`)
       for (const name of names) counts[name] = (counts[name] ?? 0) + 1
     }
@@ -146,6 +150,7 @@ class OrderLoad implements Load {
       // The simulator often moves the slots of these keys.
       writer = new SeriesWriter(run, worker, worker.random.shuffle(keysOf(registerShape)))
       run.writers.set(worker, writer)
+      for (const { list } of writer.targets) this.#context.applied?.followList(list)
       if (worker.host !== null) this.#faults.hosts.add(worker.host)
     }
     return writer
@@ -154,15 +159,16 @@ class OrderLoad implements Load {
   async #callSeries(writer: SeriesWriter): Promise<void> {
     const { random, clock, host } = writer.worker
     const usual = random.pick(writer.targets)
+    const kind = random.pick(seriesKinds)
     const calls: Promise<Error | null>[] = []
     let fault: Promise<void> | undefined
     let succeeded: (() => void) | undefined
     for (let left = random.wholeOfAnyScale(...SERIES_LENGTH); left > 0; left -= 1) {
-      if (host !== null && random.chance(LINK_FAULT_PROBABILITY))
+      if (host !== null && random.chance(kind.linkFaultProbability))
         fault ??= this.#impairLinks(host, new Promise((resolve) => (succeeded = resolve)))
       if (host !== null && random.chance(SESSION_LOSS_PROBABILITY)) loseNextSession(host)
       const target = random.chance(SAME_KEY_PROBABILITY) ? usual : random.pick(writer.targets)
-      const call = writer.write(random.pick(weightedForms), target, true)
+      const call = writer.write(random.pick(kind.forms), target, true)
       calls.push(
         call.then((error) => {
           if (error === null) succeeded?.()
@@ -171,7 +177,7 @@ class OrderLoad implements Load {
       )
       if (random.chance(BURST_PROBABILITY))
         for (let count = random.wholeBetween(...BURST_LENGTH); count > 0; count -= 1)
-          calls.push(writer.write(plainWrite, random.pick([usual, target]), false))
+          calls.push(writer.write(kind.usual, random.pick([usual, target]), false))
       if (random.chance(GAP_PROBABILITY)) await clock.sleep(random.wholeOfAnyScale(...GAP_MS))
     }
     const errors = await Promise.all(calls)
@@ -204,7 +210,7 @@ class OrderLoad implements Load {
 
   async #checkLiveness(writer: SeriesWriter): Promise<void> {
     const { worker, targets } = writer
-    const { random, clock } = this.#context
+    const { random } = this.#context
     // The client may still take a node for away.
     for (const target of targets)
       await untilAnswered(
@@ -212,7 +218,7 @@ class OrderLoad implements Load {
         async () => (await writer.write(taggedWrite, target, false)) === null || undefined,
       )
     const target = random.pick(targets)
-    const forms = random.shuffle(writeForms.filter(({ trait }) => trait !== 'pinned'))
+    const forms = random.shuffle(writeForms.filter(({ trait }) => trait !== 'refusable'))
     const errors = await Promise.all(forms.map((form) => writer.write(form, target, false)))
     for (const [at, error] of errors.entries())
       if (error !== null)
@@ -220,10 +226,14 @@ class OrderLoad implements Load {
           violation(`${worker.name}: a ${forms[at]?.name} failed in a healed cluster: ${error.message}`),
         )
     await this.#checkInvalidated(writer)
+    for (const form of [plainWrite, pushWrite]) await this.#checkPipelined(writer, form, target)
+  }
 
+  async #checkPipelined(writer: SeriesWriter, form: WriteForm, target: Target): Promise<void> {
+    const { clock } = this.#context
     const msOf = async (length: number): Promise<number> => {
       const startedMs = clock.nowMs()
-      await Promise.all(Array.from({ length }, () => writer.write(plainWrite, target, false)))
+      await Promise.all(Array.from({ length }, () => writer.write(form, target, false)))
       return clock.nowMs() - startedMs
     }
     const attempts: string[] = []
@@ -234,7 +244,7 @@ class OrderLoad implements Load {
     }
     this.#violations.push(
       violation(
-        `${worker.name}: ${PLAIN_WRITES} writes of one key took far longer than one: ${attempts.join(', ')}`,
+        `${writer.worker.name}: ${PLAIN_WRITES} calls of ${form.name} on one key took far longer than one: ${attempts.join(', ')}`,
       ),
     )
   }

@@ -1,6 +1,6 @@
 // The calls of the workload `write-order`: one client's writes, none of which waits for the one before.
 import type { Cache, OperationEvent } from '@quorate/client'
-import { limits, QuorateError } from '@quorate/protocol'
+import { limits, programLimits, QuorateError } from '@quorate/protocol'
 import { idIn, type OrderedWrite, textOfWrite, ttlOfWrite } from '../check/write-order.ts'
 import { cacheOf } from './cache-of.ts'
 import type { Worker } from './worker.ts'
@@ -10,6 +10,8 @@ export const ORDERED_PREFIX = 'ordered:'
 export const LARGE_LENGTH: number = limits.valueBytes + 1_024
 /** A value of this length is an ordinary command, which takes a while to send and fills the quota of pinned entries. */
 const LONG_LENGTH = 300_000
+/** A push of this length does not fit into an ordinary program, and is sent again as a large one. */
+const LARGE_PUSH_LENGTH = programLimits.bodyBytes + 1_024
 
 const SHORT_TIMEOUT_PROBABILITY = 0.1
 const ABORT_PROBABILITY = 0.2
@@ -39,6 +41,7 @@ interface Call {
   /** A key of another slot. */
   readonly distant: string
   readonly counter: string
+  readonly list: string
   readonly tag: string
   /** The version of the key's latest acknowledged write, which is often outdated. */
   readonly version: number
@@ -47,9 +50,11 @@ interface Call {
 
 interface Form {
   readonly weight: number
-  readonly effects: Partial<Record<'key' | 'neighbour' | 'distant' | 'counter', OrderedWrite['effect']>>
-  /** `tagged` writes a value with the client's tag, and `pinned` may find its quota used up even in a healthy cluster. */
-  readonly trait?: 'tagged' | 'invalidates' | 'pinned'
+  readonly effects: Partial<
+    Record<'key' | 'neighbour' | 'distant' | 'counter' | 'list', OrderedWrite['effect']>
+  >
+  /** `tagged` writes a value with the client's tag, and `refusable` may find a quota or a size limit reached even in a healthy cluster. */
+  readonly trait?: 'tagged' | 'invalidates' | 'refusable'
   readonly send: (call: Call) => Promise<unknown>
 }
 
@@ -68,14 +73,43 @@ const withPin = (call: Call): object => ({ ...withTtl(call), evict: false })
 const plainSet = setWith(60, () => ({}))
 const taggedSet: Form = { ...setWith(30, withTag), trait: 'tagged' }
 
-const forms: Readonly<Record<string, Form>> = {
+const pushWith = (weight: number, length = 0): Form => ({
+  weight,
+  effects: { list: 'push' },
+  send: ({ cache, list, id, options }) => cache.list<string>(list).push(padded(id, length), options),
+})
+
+const plainPush = pushWith(400)
+
+const listForms: Readonly<Record<string, Form>> = {
+  push: plainPush,
+  'long push': { ...pushWith(6, LONG_LENGTH), trait: 'refusable' },
+  'large push': { ...pushWith(1, LARGE_PUSH_LENGTH), trait: 'refusable' },
+  'del of the list': {
+    weight: 50,
+    effects: { list: 'del' },
+    send: ({ cache, list, options }) => cache.del(list, options),
+  },
+  'touch of the list': {
+    weight: 15,
+    effects: { list: 'touch' },
+    send: ({ cache, list, id, options }) => cache.touch(list, ttlOfWrite(id), options),
+  },
+  'delMany of the list and a key': {
+    weight: 10,
+    effects: { list: 'del', distant: 'del' },
+    send: ({ cache, list, distant, options }) => cache.delMany([list, distant], options),
+  },
+}
+
+const keyForms: Readonly<Record<string, Form>> = {
   set: plainSet,
   'set with ttl': setWith(30, withTtl),
   'set ifAbsent': setWith(10, () => ({ ifAbsent: true })),
   'set ifPresent': setWith(10, () => ({ ifPresent: true })),
   'set ifVersion': setWith(10, ({ version }) => ({ ifVersion: version })),
   'tagged set': taggedSet,
-  'long pinned set': { ...setWith(5, withPin, LONG_LENGTH), trait: 'pinned' },
+  'long pinned set': { ...setWith(5, withPin, LONG_LENGTH), trait: 'refusable' },
   'large set': setWith(1, withTtl, LARGE_LENGTH),
   'large tagged set': { ...setWith(1, withTag, LARGE_LENGTH), trait: 'tagged' },
   del: { weight: 30, effects: { key: 'del' }, send: ({ cache, key, options }) => cache.del(key, options) },
@@ -184,19 +218,36 @@ export interface WriteForm extends Form {
   readonly name: string
 }
 
-export const writeForms: readonly WriteForm[] = Object.entries(forms).map(([name, form]) => ({
-  name,
-  ...form,
-}))
-/** Each form as often as its weight says. */
-export const weightedForms: readonly WriteForm[] = writeForms.flatMap((form) =>
-  Array.from({ length: form.weight }, () => form),
-)
+const named = (forms: Readonly<Record<string, Form>>): WriteForm[] =>
+  Object.entries(forms).map(([name, form]) => ({ name, ...form }))
+
+const weighted = (forms: readonly WriteForm[]): WriteForm[] =>
+  forms.flatMap((form) => Array.from({ length: form.weight }, () => form))
+
+export const writeForms: readonly WriteForm[] = named({ ...keyForms, ...listForms })
 export const plainWrite: WriteForm = { name: 'set', ...plainSet }
+export const pushWrite: WriteForm = { name: 'push', ...plainPush }
 export const taggedWrite: WriteForm = { name: 'tagged set', ...taggedSet }
 
+/** The calls of one series. */
+export interface SeriesKind {
+  /** Each form as often as its weight says. */
+  readonly forms: readonly WriteForm[]
+  /** The form of a burst. */
+  readonly usual: WriteForm
+  /** The probability for each write that a fault of the client's connections begins just before it. */
+  readonly linkFaultProbability: number
+}
+
+export const seriesKinds: readonly SeriesKind[] = [
+  { forms: weighted(named(keyForms)), usual: plainWrite, linkFaultProbability: 0.04 },
+  // Only a bundle that is held up can outlast the deadline of one of its pushes.
+  { forms: weighted(named(listForms)), usual: pushWrite, linkFaultProbability: 0.15 },
+  { forms: weighted(writeForms), usual: plainWrite, linkFaultProbability: 0.04 },
+]
+
 /** The keys of a call. */
-export type Target = Pick<Call, 'key' | 'neighbour' | 'distant' | 'counter'>
+export type Target = Pick<Call, 'key' | 'neighbour' | 'distant' | 'counter' | 'list'>
 
 export class SeriesWriter {
   readonly worker: Worker
@@ -219,6 +270,7 @@ export class SeriesWriter {
         neighbour: keyOf(slot, 1 - number),
         distant: keyOf(1 - slot, number),
         counter: keyOf(slot, 'counter'),
+        list: keyOf(slot, `list${number}`),
       })),
     )
   }
@@ -226,7 +278,7 @@ export class SeriesWriter {
   /** Makes the call at once, and resolves with its error, or null. With `mayGiveUp`, it may have a short timeout or be aborted. */
   async write(form: WriteForm, target: Target, mayGiveUp: boolean): Promise<QuorateError | null> {
     const { name, effects, trait, send } = form
-    const { client, clock, name: owner } = this.worker
+    const { client, clock, host, name: owner } = this.worker
     const id = (this.#run.lastId += 1)
     const version = this.#writesOf(target.key).findLast(({ answer }) => answer !== null)?.answer?.version
     const writes = new Map<string, OrderedWrite>()
@@ -246,8 +298,10 @@ export class SeriesWriter {
     if (trait === 'tagged') this.#tagged.add(id)
     const observer = (event: OperationEvent): void => observe(writes, event)
     const options = { observer, ...(mayGiveUp ? this.#impatience() : {}) }
+    const push = effects.list === 'push' ? writes.get(target.list) : undefined
+    const hasKeptRunning = host?.watchPauses()
     try {
-      await send({
+      const result = await send({
         cache: cacheOf(client),
         id,
         ...target,
@@ -255,13 +309,18 @@ export class SeriesWriter {
         version: version || 1,
         options,
       })
+      if (push !== undefined) push.size = Number(result)
     } catch (error) {
       // No fault explains an invalid argument or value.
       if (!(error instanceof QuorateError) || error.code.endsWith('_INVALID')) throw error
-      // A call that fails before it is sent has no event.
+      // A call that fails before it is sent has no event, and the event of a push says only that its program has run.
       for (const write of writes.values())
-        if (write.answer === null && write.code === null)
-          Object.assign(write, { outcome: error.outcome, code: error.code })
+        if (write === push || (write.answer === null && write.code === null))
+          Object.assign(write, { outcome: error.outcome, code: error.code, answer: null })
+      // A pause extends deadlines, and a host that may no longer sleep has had a wrong clock.
+      const hasKeptTime = hasKeptRunning?.() === true && host?.allowsClockFault('sleep') === true
+      if (push !== undefined && hasKeptTime && options.timeout !== undefined)
+        push.deadlineMs = push.callMs + options.timeout
       return error
     }
     if (trait === 'invalidates') this.#invalidatedAt = Math.max(this.#invalidatedAt, id)

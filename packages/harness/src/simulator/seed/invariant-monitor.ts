@@ -19,6 +19,7 @@
 // - Placement. Only one cluster forms, and each epoch of a slot has one owner. A move completes or gives the slot back. The replicas of a
 //   healed cluster are where the plan wants them.
 import { LEVEL } from '@quorate/protocol'
+import { wallMsAt } from '../cluster/simulated-process.ts'
 import { AppliedChanges } from '../../shared/check/applied-changes.ts'
 import { CommandLog } from '../../shared/check/command-log.ts'
 import { DurableQuorumChecker } from '../../shared/check/durable-quorum.ts'
@@ -95,7 +96,8 @@ export class InvariantMonitor {
         : [...new Set([...slotsOf(keysOf(registerShape)), ...cluster.programSlots])]
     this.#changing = plan.faults.includes('members') || plan.operatorPauseMsMean !== undefined
     this.#storesReplies = plan.largeProgramShare !== undefined
-    this.applied = plan.recordsChanges === true ? new AppliedChanges(() => world.time.nowMs) : undefined
+    this.applied =
+      plan.recordsChanges === true ? new AppliedChanges(() => world.time.nowMs, wallMsAt(0)) : undefined
     this.commandLog = plan.recordsCommands === true ? new CommandLog(() => world.time.nowMs) : undefined
     world.programObserver = {
       proposed: (batch) => {

@@ -9,24 +9,35 @@ import {
 } from '../../../src/shared/check/write-order.ts'
 
 /** A version stands for an answer, and a version with `.5` for an answer that reports no change. */
-type Call = readonly [effect: OrderedWrite['effect'], end: number | 'unknown' | 'not-done']
+type Call = readonly [
+  effect: OrderedWrite['effect'],
+  end: number | 'unknown' | 'not-done',
+  more?: Pick<OrderedWrite, 'size' | 'deadlineMs'>,
+]
 type Change = Pick<AppliedChange, 'kind'> & Partial<AppliedChange>
 
 const set = (id: number): Change => ({ kind: 'set', value: textOfWrite(id) })
 const largeSet = (id: number): Change => ({ kind: 'set', value: 'head', ttl: ttlOfWrite(id) })
 const touch = (id: number): Change => ({ kind: 'redated', ttl: ttlOfWrite(id) })
 const sum = (value: number): Change => ({ kind: 'counted', value })
+const pushed = (size: number, ids: readonly number[], stampMs = 0): Change => ({
+  kind: 'set',
+  value: 'head',
+  stampMs,
+  list: { size, added: ids.map(textOfWrite) },
+})
 const persist: Change = { kind: 'redated' }
 const del: Change = { kind: 'deleted' }
 
 /** Calls get the ids, and changes the versions, from 1 on. */
 function judge(calls: readonly Call[], changes: readonly Change[]): string {
-  const writes = calls.map(([effect, end], at): OrderedWrite => ({
+  const writes = calls.map(([effect, end, more], at): OrderedWrite => ({
     id: at + 1,
     effect,
     form: effect,
     callMs: at,
     code: null,
+    ...more,
     ...(typeof end === 'number'
       ? { outcome: 'ok', answer: { version: Math.floor(end), mayHaveChanged: Number.isInteger(end) } }
       : { outcome: end, answer: null }),
@@ -89,6 +100,21 @@ it.each<Row>([
     ],
     [largeSet(1), persist],
   ],
+  [
+    'pushes that share a change, and an unknown one within the clock skew',
+    [
+      ['push', 1, { size: 1 }],
+      ['push', 1, { size: 2 }],
+      ['del', 2],
+      ['push', 'unknown', { deadlineMs: 10 }],
+    ],
+    [pushed(2, [1, 2]), del, pushed(1, [4], 510)],
+  ],
+  [
+    'a push whose log entry also evicts the list',
+    [['push', 1]],
+    [{ kind: 'set', value: 'head' }, { kind: 'evicted' }],
+  ],
 ])('accepts %s', (_, calls, changes) => {
   expect(judge(calls, changes)).toBe('')
 })
@@ -144,6 +170,51 @@ it.each<readonly [...Row, message: RegExp]>([
   ['a refused write that applies', [['set', 'not-done']], [set(1)], /contradicts its outcome/],
   ['a write that applies twice', [['set', 'unknown']], [set(1), set(1)], /applied again/],
   ['an acknowledged write that is lost', [['set', 1]], [], /is not in the log/],
+  [
+    'pushes that change places',
+    [
+      ['push', 1],
+      ['push', 1],
+    ],
+    [pushed(2, [2, 1])],
+    /after the later write 2/,
+  ],
+  [
+    'a push that a del overtakes',
+    [
+      ['push', 'unknown'],
+      ['del', 0.5],
+    ],
+    [pushed(1, [1])],
+    /after the later write 2/,
+  ],
+  ['a push that applies twice', [['push', 2]], [pushed(1, [1]), pushed(2, [1])], /applied again/],
+  ['a refused push that applies', [['push', 'not-done']], [pushed(1, [1])], /contradicts its outcome/],
+  [
+    'a push that is lost',
+    [
+      ['push', 1],
+      ['push', 1],
+    ],
+    [pushed(1, [1])],
+    /write 2 .* is not in the log/,
+  ],
+  ['a wrong size', [['push', 1, { size: 2 }]], [pushed(1, [1])], /returned the size 2, but is value 1/],
+  [
+    'a late push',
+    [['push', 'unknown', { deadlineMs: 10 }]],
+    [pushed(1, [1], 511)],
+    /501 ms after its deadline/,
+  ],
+  [
+    'a list that shrinks',
+    [
+      ['push', 1],
+      ['push', 1],
+    ],
+    [pushed(2, [1, 2]), pushed(1, [])],
+    /lost values/,
+  ],
 ])('finds %s', (_, calls, changes, message) => {
   expect(judge(calls, changes)).toMatch(message)
 })

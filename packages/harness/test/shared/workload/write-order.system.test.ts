@@ -5,6 +5,8 @@ import { runSeed } from '../../../src/simulator/seed/run-seed.ts'
 
 it("one client's writes of a key apply in the order of their calls, and a series takes one round trip", async () => {
   const options = { seconds: 3, shards: 2, slotMoves: true, isOld: false, isSlow: false }
-  const { violations } = await runSeed(3, { ...options, workloads: [writeOrder] })
+  const { violations, tally } = await runSeed(3, { ...options, workloads: [writeOrder] })
   expect(violations).toEqual([])
+  for (const outcome of ['ok', 'not-done', 'unknown'])
+    expect(tally[`ordered pushes ${outcome}`], outcome).toBeGreaterThan(0)
 })

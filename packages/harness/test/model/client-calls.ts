@@ -8,14 +8,19 @@ import {
   type Transaction,
   type Watch,
 } from '@quorate/client'
+import { decodeCollectionHeader } from '@quorate/protocol'
+import { callCollection } from './collection-calls.ts'
 import {
   type Call,
   type CallEvent,
   type Change,
+  type CollectionType,
+  isReadInTransaction,
   LARGE,
   LOCK,
   PREFIX,
   RATE_LIMIT,
+  summaryOf,
   TICK_MS,
   type TransactionCall,
 } from './program.ts'
@@ -33,8 +38,16 @@ const LARGE_TEXT = 'x'.repeat(2 ** 20 + 1)
 const real = (value: unknown): unknown => (value === LARGE ? LARGE_TEXT : value)
 const thrown = (): Error => Object.assign(new Error('the function has failed'), { code: 'THROWN' })
 
+/** A loader goes on after it has tried to read a collection. */
+function unlessWrongType(error: Error & { code?: string }): string {
+  if (error.code !== 'WRONG_TYPE') throw error
+  return error.code
+}
+
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) {
+    const head = decodeCollectionHeader(value)
+    if (head !== null) return plain({ quorateCollection: head.type, length: head.length })
     try {
       return plain(resolveCodec('msgpack').decode(value))
     } catch {
@@ -44,6 +57,10 @@ function plain(value: unknown): unknown {
   if (typeof value === 'string') return value.length === LARGE_TEXT.length ? LARGE : value
   if (typeof value !== 'object' || value === null) return value
   if ('quorateLargeValue' in value) return LARGE
+  if ('quorateCollection' in value) {
+    const { quorateCollection: type, length } = value as { quorateCollection: string; length: number }
+    return summaryOf(({ zset: 'sortedSet', set: 'stringSet' }[type] ?? type) as CollectionType, length)
+  }
   return 'holder' in value ? LOCK : 'quorateLimit' in value ? RATE_LIMIT : value
 }
 
@@ -59,11 +76,13 @@ function plainResult(result: unknown): unknown {
   return { applied, version, value: plain(value) }
 }
 
-function realOptions({ options }: Call): never {
-  const { signal } = options
+function realOptions({ options }: Call, own: (key: string) => string): never {
+  const { signal, after, before } = options
   return {
     ...options,
     ...(signal && { signal: signal === 'aborted' ? AbortSignal.abort() : new AbortController().signal }),
+    ...(after && { after: own(after) }),
+    ...(before && { before: own(before) }),
     ...('observer' in options && { observer: () => {} }),
     ...('onUnreadable' in options && { onUnreadable: () => {} }),
   } as never
@@ -77,8 +96,9 @@ export async function callClient(client: Client, call: Call, reporter: Reporter)
   const prefix = call.keyspace === undefined ? '' : PREFIX
   const own = (key: string): string => key.slice(prefix.length)
   const { operand, fn = {} } = call
-  const [options, keys] = [realOptions(call), call.keys.map(own)]
+  const [options, keys] = [realOptions(call, own), call.keys.map(own)]
   const [key = ''] = keys
+  if (call.on) return callCollection(view, key, call.on, { options })
   const byKey = (map: Map<string, unknown>, shape: (value: unknown) => unknown): object =>
     Object.fromEntries([...map].map(([one, value]) => [prefix + one, shape(value)]))
 
@@ -98,7 +118,7 @@ export async function callClient(client: Client, call: Call, reporter: Reporter)
     return leave(
       fn.gets === undefined
         ? undefined
-        : plain(await view.get(own(fn.gets), { consistency: 'linearizable' })),
+        : await view.get(own(fn.gets), { consistency: 'linearizable' }).then(plain, unlessWrongType),
     )
   }
   // The client looks for the word `tag` in a loader's source, so the other loaders must not have it.
@@ -110,7 +130,8 @@ export async function callClient(client: Client, call: Call, reporter: Reporter)
     leave()
   )
 
-  const callOf = (tx: Transaction, { op, key: name, value, ...rest }: TransactionCall): unknown => {
+  const callOf = (tx: Transaction, { op, key: name, value, on, ...rest }: TransactionCall): unknown => {
+    if (op === 'on') return on && callCollection(view, own(name), on, { tx })
     if (op === 'plainSet') return view.set(own(name), value)
     const operands = {
       get: [],
@@ -132,7 +153,7 @@ export async function callClient(client: Client, call: Call, reporter: Reporter)
     try {
       for (const one of fn.calls ?? []) {
         const result = await callOf(tx, one)
-        if (/get|incr/.test(one.op))
+        if (isReadInTransaction(one))
           results.push(plain(one.op === 'getEntry' ? (result as Entry | undefined)?.value : result))
       }
     } catch (error) {

@@ -1,18 +1,19 @@
 // Checks that the programs of the property use every call and option of the API reference, which is generated from the public types.
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
-import type { Call, Change } from './program.ts'
+import { type Call, type Change, COLLECTION_TYPES, type CollectionCall } from './program.ts'
 import { programs } from './programs.ts'
 
 /** These methods neither read nor change entries. */
 const WITHOUT_ENTRIES = /^Cache\.(shardMap|health|topology|on|status)\b/
 const BATCHES_MAX = 100
 
-const read = (file: string): string => readFileSync(new URL(file, import.meta.url), 'utf8')
-const reference = ['client', 'keyspace', 'options']
-  .map((page) => read(`../../../../docs/reference/${page}.md`))
+const folder = new URL('../../../../docs/reference/', import.meta.url)
+const reference = readdirSync(folder)
+  .filter((page) => page.endsWith('.md'))
+  .map((page) => readFileSync(new URL(page, folder), 'utf8'))
   .join('\n')
 const sections = new Map(
   reference.split(/^#{2,3} /m).map((text) => [text.slice(0, text.indexOf('\n')), text]),
@@ -23,6 +24,9 @@ const fieldsOf = (type: string): string[] =>
     ([, name = '']) => name,
   )
 
+const optionsIn = (text: string): string[] =>
+  [...text.matchAll(/options\??: (\w+)/g)].flatMap(([, type = '']) => fieldsOf(type))
+
 /** Returns `Type.method` for each method, and `method option` for each of its options. */
 function documented(): string[] {
   return [...sections]
@@ -30,16 +34,27 @@ function documented(): string[] {
       ([title]) =>
         /^(Cache|Client|Keyspace|RedisDatabase|Transaction)\./.test(title) && !WITHOUT_ENTRIES.test(title),
     )
-    .flatMap(([title, text]) => {
-      const types = [...text.matchAll(/options\??: (\w+)/g)].map(([, type = '']) => type)
-      return [
-        title,
-        ...types.flatMap(fieldsOf).map((option) => `${title.replace(/^(?!Transaction)\w+\./, '')} ${option}`),
-      ]
-    })
+    .flatMap(([title, text]) => [
+      title,
+      ...optionsIn(text).map((option) => `${title.replace(/^(?!Transaction)\w+\./, '')} ${option}`),
+    ])
 }
 
-function usesOf({ method, options, keyspace, inDatabase, fn, operand }: Call): string[] {
+/** Returns `type.method` for each method of the collections, `type.method option` for its options, and `tx.type.method`. */
+function documentedOfCollections(): string[] {
+  return COLLECTION_TYPES.flatMap((type) => {
+    const isOfType = new RegExp(`^(${type}|CollectionOf)\\.`, 'i')
+    const iteration: [string, string] = [`${type}.iterate`, '']
+    return [...sections, iteration]
+      .filter(([title]) => isOfType.test(title))
+      .flatMap(([title, text]) => {
+        const name = title.replace(isOfType, `${type}.`)
+        return [name, `tx.${name}`, ...optionsIn(text).map((option) => `${name} ${option}`)]
+      })
+  })
+}
+
+function usesOf({ method, options, keyspace, inDatabase, fn, operand, on }: Call): string[] {
   const withOptions = (title: string, given: object): string[] => [
     title,
     ...Object.keys(given).map((name) => `${title} ${name}`),
@@ -48,9 +63,13 @@ function usesOf({ method, options, keyspace, inDatabase, fn, operand }: Call): s
     keyspace && method !== 'transaction'
       ? ['Keyspace']
       : ['Cache', 'Client', ...(inDatabase ? ['RedisDatabase'] : [])]
+  const opening = ({ type, ttl, codec }: CollectionCall): string[] =>
+    withOptions(type, { ...(ttl && { ttl }), ...(codec && { codec }) })
   return [
-    ...types.map((type) => `${type}.${method}`),
-    ...withOptions(method, options),
+    ...types.map((type) => `${type}.${on?.type ?? method}`),
+    ...withOptions(method, { ...options, ...on?.options }),
+    ...(on ? opening(on) : []),
+    ...(fn?.calls ?? []).flatMap((one) => (one.on ? `tx.${one.on.type}.${one.on.method}` : [])),
     ...(keyspace ? ['Cache.keyspace', ...withOptions('keyspace', keyspace)] : []),
     ...(inDatabase ? ['Cache.database'] : []),
     ...(fn?.calls ?? []).flatMap((one) => withOptions(`Transaction.${one.op}`, one)),
@@ -60,8 +79,19 @@ function usesOf({ method, options, keyspace, inDatabase, fn, operand }: Call): s
 
 test('every call that reads or changes entries, and each of its options, is in some program', async () => {
   const changes = [...(sections.get('Change') ?? '').matchAll(/'(\w+)'/g)].map(([, op]) => `Change ${op}`)
-  const unused = new Set([...documented(), ...changes])
-  expect([...unused]).toEqual(expect.arrayContaining(['set ifVersion', 'Keyspace.clear', 'Change replace']))
+  const unused = new Set([...documented(), ...documentedOfCollections(), ...changes])
+  expect([...unused]).toEqual(
+    expect.arrayContaining([
+      'set ifVersion',
+      'Keyspace.clear',
+      'Change replace',
+      'Transaction.on',
+      'hash codec',
+      'list.size',
+      'sortedSet.rangeByScore limit',
+      'tx.stringSet.add',
+    ]),
+  )
   for (let batch = 0; batch < BATCHES_MAX && unused.size > 0; batch += 1)
     for (const { steps } of await fc.sample(programs, {
       numRuns: 500,

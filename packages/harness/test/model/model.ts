@@ -3,29 +3,14 @@
 // Each method describes one call. `step` runs a function atomically, at some moment between the call and its result, and other calls may
 // come between two steps. `either()` is true or false, because the manual allows both. `wait()` says that the step cannot happen yet.
 // `emit` names something that the program sees before the call ends, such as the start of its loader.
+import { collectionModel } from './collection-model.ts'
 import { ANY, eachKey, either, emit, numberOf, refuse, step, wait } from './execution.ts'
 import { LARGE, LOCK, PREFIXED_KEYS, KEYS, RATE_LIMIT } from './program.ts'
 import type { Call, Change, Options, Span, TransactionCall, UserFunction, Value } from './program.ts'
-import { dryRun, historyOf, isTagged, loadsOf, noteLoads, now, stored, tagsAt, write } from './state.ts'
+import { historyOf, isTagged, loadsOf, noteLoads, now, stored, tagsAt, write } from './state.ts'
 import { type Effect, type Entry, type Found, isInWindow, type Tag, unchecked } from './state.ts'
 import type { Surroundings } from './surroundings.ts'
-
-const READS = new Set(['get', 'getEntry', 'has', 'getMany'])
-const COUNTS = new Set(['incr', 'limit'])
-const WRITES = new Set(['set', 'setMany', 'del', 'delMany', 'touch', 'persist', 'transact', ...COUNTS])
-
-/** Whether a call waits for an earlier call of its client on the key, even if the program has not awaited that call. */
-export function comesAfter(later: Call, earlier: Call, key: string, hasEarlierWaited: boolean): boolean {
-  if (later.options.consistency === 'stale' || earlier.options.consistency === 'stale') return false
-  if (['lock', 'lead', 'watch'].includes(later.method)) return false
-  // Counts commute, so they need not wait for each other.
-  if (COUNTS.has(later.method) && COUNTS.has(earlier.method)) return false
-  // A read between two writes that are not awaited may see the second.
-  if (READS.has(earlier.method)) return WRITES.has(later.method) && !hasEarlierWaited
-  const changes = earlier.method === 'transact' ? (earlier.operand as Change[]) : []
-  if (changes.some((one) => one.key === key && one.op === 'check')) return WRITES.has(later.method)
-  return WRITES.has(earlier.method)
-}
+import { transactionModel } from './transaction-model.ts'
 
 export class ClientModel {
   readonly #call: Call & Span
@@ -90,25 +75,32 @@ export class ClientModel {
     return this.#visible(entry, tags, allowStale && 0)
   }
 
+  /** A call that asks for the value of a key refuses a collection. The codec `raw` returns the collection's head. */
+  #decoded(entry: Found | undefined): Found | undefined {
+    return entry?.collection && this.#options.codec !== 'raw' ? refuse('WRONG_TYPE') : entry
+  }
+
   #shown({ value, version, deadline }: Entry): object {
     const ttl = deadline === Infinity ? undefined : deadline - now()
     return { value, version, ttl: this.#options.consistency === 'stale' ? ANY : ttl }
   }
 
-  get = (key: string): unknown => step([key], () => this.#read(key)?.value)
+  get = (key: string): unknown => step([key], () => this.#decoded(this.#read(key))?.value)
   has = (key: string): unknown => step([key], () => this.#read(key) !== undefined)
-  getMany = (): unknown => eachKey(this.#call.keys, (key) => this.#read(key)?.value)
+  getMany = (): unknown => eachKey(this.#call.keys, (key) => this.#decoded(this.#read(key))?.value)
 
   getEntry(key: string): unknown {
     return step([key], () => {
-      const entry = this.#read(key)
+      const entry = this.#decoded(this.#read(key))
       const tags = entry?.tagging && [...new Set(entry.tagging.tags.map(({ name }) => name))].toSorted()
       return entry && { ...this.#shown(entry), tags, stale: entry.isStale || undefined }
     })
   }
 
   scan(): unknown {
-    return eachKey(PREFIXED_KEYS, (key) => {
+    const { after, before } = this.#options
+    const keys = PREFIXED_KEYS.filter((key) => (!after || key > after) && (!before || key < before))
+    return eachKey(keys, (key) => {
       const entry = this.#read(key)
       const evict = this.#call.inDatabase ? ANY : entry?.evict === true ? undefined : entry?.evict
       return entry && { ...this.#shown(entry), evict }
@@ -179,7 +171,7 @@ export class ClientModel {
   touch = (key: string, ttl: number): unknown => step([key], () => this.#change(key, { op: 'touch', ttl }))
   persist = (key: string): unknown => step([key], () => this.#change(key, { op: 'persist' }))
 
-  /** The reads of a keyspace with tags would never find a value that is written without them. */
+  /** The reads of a keyspace with tags would never find a value that is written without them, and no invalidation ends a collection. */
   #refuseInTaggedKeyspace(): void {
     if (this.#call.keyspace?.tags) refuse('ARGUMENT_INVALID')
   }
@@ -246,9 +238,9 @@ export class ClientModel {
 
   // Calls with a function. Other calls go on while the function runs.
 
-  /** `update` and transactions refuse an entry with tags, invalidated or not. */
+  /** `update` and transactions refuse a collection, and an entry with tags, invalidated or not. */
   #untagged(key: string): Entry | undefined {
-    return isTagged(key) ? refuse('ARGUMENT_INVALID') : this.#existing(key)
+    return isTagged(key) ? refuse('ARGUMENT_INVALID') : this.#decoded(this.#existing(key))
   }
 
   update(key: string): unknown {
@@ -271,41 +263,25 @@ export class ClientModel {
     }
   }
 
-  /** Carries out one call of a transaction's function, and returns what it has read. A write past `tx` of a key that was read is refused. */
-  #inTransaction({ op, key, ...rest }: TransactionCall): unknown[] {
-    if (op === 'plainSet') return refuse('ARGUMENT_INVALID')
+  /** Carries out one call of a transaction's function. */
+  #inTransaction({ op, key, on, ...rest }: TransactionCall): unknown {
+    if (on) return collectionModel(key, on, this.#options.ttl)
     if (op === 'set' || op === 'del' || op === 'touch') {
       const effect = op === 'set' ? ({ op: 'replace', ttl: this.#options.ttl } as const) : { op }
-      this.#apply(key, unchecked(key) ?? this.#existing(key), { ...effect, ...rest })
-      return []
+      return this.#apply(key, unchecked(key) ?? this.#existing(key), { ...effect, ...rest })
     }
-    if (op === 'incr') return [unchecked(key) ? refuse('NOT_A_NUMBER') : this.#add(key, 1, rest.ttl)]
+    if (op === 'incr') return unchecked(key) ? refuse('NOT_A_NUMBER') : this.#add(key, 1, rest.ttl)
     const value = unchecked(key)?.value === LARGE ? LARGE : this.#untagged(key)?.value
-    return value === LARGE ? refuse('VALUE_TOO_LARGE') : [value]
+    return value === LARGE ? refuse('VALUE_TOO_LARGE') : value
   }
 
-  /** Each run of the function reads one moment. It commits only if it would read the same again, and otherwise starts over. */
-  transaction(): unknown {
-    const { calls = [], throws } = this.#fn
-    const readKeys = calls.filter(({ op }) => /get|incr/.test(op)).map(({ key }) => key)
-    const run = (): unknown[] => calls.flatMap((one) => this.#inTransaction(one))
-    for (;;) {
-      emit('entered')
-      if (calls.length > 0) this.#refuseInTaggedKeyspace()
-      const seen = either() ? undefined : step(readKeys, () => dryRun(run))
-      emit('left', seen?.result ?? 'CONFLICT')
-      if (seen === undefined) continue
-      if (throws) refuse('THROWN')
-      if (!seen.hasWritten && either()) return undefined
-      if (either())
-        return step(this.#call.keys, () => (String(run()) === String(seen.result) ? undefined : wait()))
-    }
-  }
+  transaction = (): unknown => transactionModel(this.#call, this.#around, (one) => this.#inTransaction(one))
 
   getOrSet(key: string): unknown {
     const { staleWhileRevalidate, staleIfError } = this.#options
     const [hit, old] = step([key], () => {
       if (stored(key)?.value === LOCK && this.#existing(key)) refuse('WRONG_TYPE')
+      this.#decoded(this.#visible(stored(key)))
       return [
         this.#cached(key, staleWhileRevalidate),
         staleIfError && this.#cached(key, staleIfError),
@@ -320,7 +296,7 @@ export class ClientModel {
     const newer = shared ? undefined : this.#load(key)
     const { returns, throws } = shared ?? this.#fn
     if (!throws) return newer ?? returns
-    return (old && step([], () => this.#cached(key, staleIfError)?.value)) || refuse('THROWN')
+    return (old && step([], () => valueIn(this.#cached(key, staleIfError)))) || refuse('THROWN')
   }
 
   get #windowMs(): number {
@@ -376,7 +352,7 @@ export class ClientModel {
     const row = gets
       ? step([], () => this.#visible(stored(gets), this.#call.keyspace?.tags ?? []))
       : undefined
-    emit('left', row?.value)
+    emit('left', row?.collection ? 'WRONG_TYPE' : row?.value)
     const own = [...tagsAt(start, this.#options.tags, false), ...tagsAt(start, tag ? [tag] : [], true)]
     if (!row?.tagging) return own
     const from = Math.min(start.from, row.tagging.from)
@@ -400,7 +376,7 @@ export class ClientModel {
 
   /** Deletes the stored value again if it was invalidated during the load. A call whose value lost may return the key's newer value. */
   #endLoad(key: string, tags: Tag[], replacesStale: boolean): Value | undefined {
-    const find = (): Value | undefined => (either() ? this.#visible(stored(key))?.value : undefined)
+    const find = (): Value | undefined => (either() ? valueIn(this.#visible(stored(key))) : undefined)
     const [version, newer] = step([], () => [this.#store(key, tags, replacesStale), find()] as const)
     if (version === undefined) return this.#fn.returns && newer
     step([], () => {
@@ -468,7 +444,7 @@ export class ClientModel {
 
   /** Carries out the call. After `close`, a new call is refused, although it may still run while a `close` with a `timeout` waits. */
   carryOut(): unknown {
-    const { method, keys, operand, options, from } = this.#call
+    const { method, keys, operand, on, options, from } = this.#call
     const isLate = this.#around.closes.some(
       (close) => close.from < from && (!close.options.timeout || close.to < from || either()),
     )
@@ -478,9 +454,14 @@ export class ClientModel {
     ]
     if (codes.length > 0)
       return refuse(codes.length > 1 || this.#call.keyspace?.tags ? ANY : (codes[0] ?? ''))
-    return (this[method as 'set'] as (key?: string, operand?: unknown) => unknown)(keys[0], operand)
+    if (!on) return (this[method as 'set'] as (key?: string, operand?: unknown) => unknown)(keys[0], operand)
+    this.#refuseInTaggedKeyspace()
+    return step(keys, () => collectionModel(keys[0] ?? '', on, this.#options.ttl))
   }
 }
+
+const valueIn = (entry: Entry | undefined): Value | undefined =>
+  entry?.collection ? undefined : entry?.value
 
 function holds(entry: Entry | undefined, { ifAbsent, ifPresent, ifVersion }: Options): boolean {
   if (entry === undefined) return !ifPresent && !ifVersion

@@ -1,6 +1,13 @@
 // Prints a run as the program that a user would have written, with each result as a comment.
 import { inspect } from 'node:util'
-import { PREFIX, type RecordedCall, TICK_MS, type TransactionCall } from './program.ts'
+import {
+  type CollectionCall,
+  isCollectionRead,
+  PREFIX,
+  type RecordedCall,
+  TICK_MS,
+  type TransactionCall,
+} from './program.ts'
 import { commandOf } from './redis-calls.ts'
 import type { RunRecord } from './run-program.ts'
 import type { Disagreement } from './search.ts'
@@ -44,7 +51,10 @@ function sourceOf(call: RecordedCall, gate: string | null): string {
     call.keyspace === undefined ? store : `${store}.keyspace(${text(PREFIX)}, ${text(call.keyspace)})`
   const own = (key: string): string => (call.keyspace === undefined ? key : key.slice(PREFIX.length))
   const keys = call.keys.map(own)
-  const given = Object.keys(options).length > 0 ? [optionsText(options)] : []
+  if (call.on) return collectionSource(call.on, view, keys[0] ?? '', options)
+  const { after, before } = options
+  const shown = { ...options, ...(after && { after: own(after) }), ...(before && { before: own(before) }) }
+  const given = Object.keys(options).length > 0 ? [optionsText(shown)] : []
   const callWith = (...args: string[]): string =>
     `${method === 'transaction' ? store : view}.${method}(${args.join(', ')})`
   const fn = call.fn === undefined ? [] : [functionOf(call, view, own, gate)]
@@ -79,13 +89,28 @@ const optionsText = (options: object): string =>
     .replace("'idle'", 'new AbortController().signal')
     .replace(/(observer|onUnreadable): true/, '$1() {}')
 
+/** Without `options`, the call is part of a transaction. */
+function collectionSource(
+  { type, method, args, options: own, ...opening }: CollectionCall,
+  view: string,
+  key: string,
+  options?: object,
+): string {
+  const unlessEmpty = (given: object): string[] => (Object.keys(given).length > 0 ? [optionsText(given)] : [])
+  const opened = `${view}.${type}(${[text(key), ...unlessEmpty(opening)].join(', ')})`
+  const collection = options === undefined ? `tx.on(${opened})` : opened
+  if (method === 'iterate') return `Array.fromAsync(${collection})`
+  return `${collection}.${method}(${[...args.map(text), ...unlessEmpty({ ...own, ...options })].join(', ')})`
+}
+
 function functionOf(
   { method, keyspace, fn = {} }: RecordedCall,
   view: string,
   own: (key: string) => string,
   gate: string | null,
 ): string {
-  const inTransaction = ({ op, key, value, ...rest }: TransactionCall): string => {
+  const inTransaction = ({ op, key, value, on, ...rest }: TransactionCall): string => {
+    if (on) return `${isCollectionRead(on) ? 'await ' : ''}${collectionSource(on, view, own(key))}`
     const operands =
       op === 'touch'
         ? [rest.ttl]

@@ -11,6 +11,10 @@ export const KEYS: readonly string[] = [...PREFIXED_KEYS, 'z']
 export const LARGE = '<large>'
 export const LOCK = '<lock>'
 export const RATE_LIMIT = '<rate limit>'
+export const COLLECTION_TYPES = ['sortedSet', 'list', 'hash', 'stringSet'] as const
+export type CollectionType = (typeof COLLECTION_TYPES)[number]
+/** Returns the value that stands for a collection in scans, watches and failed conditions. */
+export const summaryOf = (type: CollectionType, size: number): string => `<${type} of ${size}>`
 export type Value = string | number
 /** In the model, a version is a stored key and the number of its earlier writes. */
 export type Version = `${string}#${number}`
@@ -40,6 +44,9 @@ export interface Options {
   readonly cost?: number
   readonly current?: true
   readonly cursor?: string
+  /** Like the keys of a call, the bounds of a scan include the keyspace's prefix. */
+  readonly after?: string
+  readonly before?: string
   readonly timeout?: number
   readonly signal?: 'aborted' | 'idle'
 }
@@ -50,12 +57,30 @@ export interface Change extends Options {
   readonly value?: Value
 }
 
+/** A call on a collection, with the options that open the collection. The method `iterate` stands for `for await`. */
+export interface CollectionCall {
+  readonly type: CollectionType
+  readonly ttl?: number
+  readonly codec?: 'text'
+  readonly method: string
+  readonly args: readonly unknown[]
+  /** The method's own options, without those that every call has. */
+  readonly options: { readonly reverse?: true; readonly limit?: number }
+}
+
+export const isCollectionRead = ({ method }: CollectionCall): boolean =>
+  /^(size|iterate|score|rank|range|get|has)/.test(method)
+
 /** A call inside a transaction. `plainSet` goes past `tx`, to the client itself. */
 export interface TransactionCall extends Options {
-  readonly op: 'get' | 'getEntry' | 'set' | 'del' | 'touch' | 'incr' | 'plainSet'
+  readonly op: 'get' | 'getEntry' | 'set' | 'del' | 'touch' | 'incr' | 'on' | 'plainSet'
   readonly key: string
   readonly value?: Value
+  readonly on?: CollectionCall
 }
+
+export const isReadInTransaction = ({ op, on }: TransactionCall): boolean =>
+  on ? isCollectionRead(on) : /get|incr/.test(op)
 
 /** A loader, or the function of an update, a transaction or a lock. It does what its fields say, in this order. */
 export interface UserFunction {
@@ -90,6 +115,8 @@ export interface Call {
   readonly keys: readonly string[]
   /** The argument after the keys, such as a value, a ttl, tags or changes. */
   readonly operand?: unknown
+  /** Set for a call on a collection, whose `method` is a name such as `list.push`. */
+  readonly on?: CollectionCall
   readonly fn?: UserFunction
   readonly options: Options
   readonly isAwaited: boolean
@@ -127,5 +154,11 @@ export interface RecordedCall extends Call {
 /** Returns the stored name of a key, which differs between the two stores. */
 export const storedKey = (call: Pick<Call, 'inDatabase'>, key: string): string =>
   call.inDatabase === true ? `0/${key}` : key
+
+/** Of the Redis commands, only those of collections have a list of operands. */
+export const usesCollection = ({ client, operand, on, fn }: Call): boolean =>
+  client === 'redis'
+    ? Array.isArray(operand)
+    : [{ on }, ...(fn?.calls ?? [])].some((one) => one.on !== undefined)
 
 export const scopeOf = (call: Call): string => call.keyspace?.tagScope ?? ''

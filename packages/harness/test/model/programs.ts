@@ -1,35 +1,32 @@
 // Draws the programs of the property. To add a call or an option, add it here, to model.ts and to client-calls.ts.
 import * as fc from 'fast-check'
-import { type Call, KEYS, LARGE, type Options, PREFIX, type Program, TICK_MS } from './program.ts'
-
-type Fields = Record<string, fc.Arbitrary<unknown>>
-
-const of = fc.constantFrom
-const yes = fc.constant(true)
-const weighted = <T>(...choices: [weight: number, fc.Arbitrary<T>][]): fc.Arbitrary<T> =>
-  fc.oneof({ withCrossShrink: true }, ...choices.map(([weight, arbitrary]) => ({ weight, arbitrary })))
-/** Has the value once in `times`. */
-const sometimes = <T>(times: number, arbitrary: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> =>
-  weighted<T | undefined>([times - 1, fc.constant(undefined)], [1, arbitrary])
-/** Merges the drawn objects, and leaves out the fields that are undefined. */
-const merged = (...parts: fc.Arbitrary<object | undefined>[]): fc.Arbitrary<object> =>
-  fc
-    .tuple(...parts)
-    .map((drawn) =>
-      Object.fromEntries(
-        drawn.flatMap((part) => Object.entries(part ?? {})).filter(([, value]) => value !== undefined),
-      ),
-    )
-const object = (fields: Fields): fc.Arbitrary<object> => merged(fc.record(fields))
-/** Has one of the fields, once in `times`. */
-const oneOf = (times: number, fields: Fields): fc.Arbitrary<object | undefined> =>
-  sometimes(
-    times,
-    fc.oneof(...Object.entries(fields).map(([name, value]) => value.map((drawn) => ({ [name]: drawn })))),
-  )
+import {
+  type Fields,
+  LONG,
+  merged,
+  object,
+  of,
+  oneOf,
+  operationFields,
+  sometimes,
+  ttl,
+  weighted,
+  yes,
+} from './arbitraries.ts'
+import { collectionCalls } from './collection-programs.ts'
+import {
+  type Call,
+  COLLECTION_TYPES,
+  type CollectionType,
+  KEYS,
+  LARGE,
+  type Options,
+  PREFIX,
+  type Program,
+  TICK_MS,
+} from './program.ts'
 
 const [X = '', Y = '', OTHER = ''] = KEYS
-const LONG = 30 * TICK_MS
 // Most calls use one key, so that they meet.
 const key = of(X, X, X, X, X, X, Y, Y, OTHER)
 const keyInSlot = of(X, X, Y)
@@ -37,14 +34,13 @@ const oneKey = key.map((one) => [one])
 const someKeys = of([X], [X, Y], [Y, X], [X, OTHER], [X, Y, OTHER])
 const small = of<unknown[]>(10, 20, 30, 40, 50, 'p', 'q', 'r', 's')
 const value = weighted<unknown>([300, small], [1, fc.constant(LARGE)])
-const ttl = of(0.5 * TICK_MS, 0.5 * TICK_MS, 1.5 * TICK_MS)
 const staleMs = of(TICK_MS, 2 * TICK_MS)
 const tag = of('tag:1', 'tag:1', 'tag:2')
 const tags = of(['tag:1'], ['tag:1'], ['tag:2'], ['tag:1', 'tag:2'])
 /** The runner puts in the real value. */
 const latest = fc.constant('latest')
 
-const operation = oneOf(8, { timeout: of(LONG), observer: yes, signal: of('idle', 'idle', 'aborted') })
+const operation = oneOf(8, operationFields)
 const reading = merged(
   operation,
   oneOf(3, { tags, consistency: of('lease', 'lease', 'stale', 'linearizable') }),
@@ -81,6 +77,7 @@ const loading = merged(
       },
 )
 const locking = oneOf(4, { ttl: of(LONG / 2), holder: of('me'), signal: of('idle') })
+const bounds = object({ after: sometimes(4, keyInSlot), before: sometimes(4, of(Y, Y, X)) })
 const onUnreadable = oneOf(8, { onUnreadable: yes })
 
 const keyspace = merged(
@@ -152,7 +149,14 @@ const clientCall = weighted(
   [2, call('getMany', { keys: someKeys }, reading, onUnreadable)],
   [
     2,
-    call('scan', {}, operation, onUnreadable, oneOf(5, { limit: of(KEYS.length), slots: of([0, 16_383]) })),
+    call(
+      'scan',
+      {},
+      operation,
+      onUnreadable,
+      oneOf(5, { limit: of(KEYS.length), slots: of([0, 16_383]) }),
+      bounds,
+    ),
   ],
   [4, call('del', { keys: oneKey }, operation, ifVersion)],
   [3, call('touch', { keys: oneKey, operand: ttl }, operation, ifVersion)],
@@ -240,12 +244,13 @@ const redisCall = weighted(
 
 /** `inDatabase` is relative to the program's choice here, so that most calls of a program use one store. */
 const common = { isAwaited: of(true, true, false), inDatabase: sometimes(12, yes) }
+const byClient = (drawn: fc.Arbitrary<object>): fc.Arbitrary<object> =>
+  merged(drawn, fc.record({ ...common, client: of('a', 'a', 'b'), keyspace: sometimes(4, keyspace) }))
+const byRedis = (drawn: fc.Arbitrary<object>): fc.Arbitrary<object> =>
+  merged(drawn, fc.record({ ...common, client: of('redis') }))
 const step = weighted<unknown>(
-  [
-    18,
-    merged(clientCall, fc.record({ ...common, client: of('a', 'a', 'b'), keyspace: sometimes(4, keyspace) })),
-  ],
-  [3, merged(redisCall, fc.record({ ...common, client: of('redis') }))],
+  [18, byClient(clientCall)],
+  [3, byRedis(redisCall)],
   [2, fc.constant('tick')],
   [2, of('resume', 'resumeLast')],
 )
@@ -301,7 +306,48 @@ const opening = weighted<unknown[]>(
   [1, fc.tuple(ofA(nestedLoad, false), ofA(closeOfA, true))],
   [2, fc.tuple(merged(creation, object({ keyspace: object({ ttl }) })), ofClient('getEntry', atX))],
 )
-const steps = fc.array(weighted<unknown[]>([12, fc.tuple(step)], [1, opening]), { maxLength: 9, size: 'max' })
+
+/** A program consists of such sequences of steps. */
+type Sequences = Record<'first' | 'next', fc.Arbitrary<unknown[]>>
+
+const withoutCollections: Sequences = {
+  first: weighted<unknown[]>([1, fc.constant([])], [4, opening]),
+  next: weighted<unknown[]>([12, fc.tuple(step)], [1, opening]),
+}
+
+function withCollections(type: CollectionType): Sequences {
+  const { call: anyCall, callAtX, fillX, showX, redisCall: command, inTransaction } = collectionCalls(type)
+  const calls = fc.array(weighted([3, inTransaction], [1, transactionCall]), { minLength: 1, maxLength: 4 })
+  const transaction = call(
+    'transaction',
+    { fn: object({ calls, pauses, throws: sometimes(20, yes) }) },
+    operation,
+  )
+  const show = ofA(showX, true)
+  // Another client changes the collection while a function is open.
+  const race = fc.tuple(
+    ofA(call('transaction', { fn: object({ calls, pauses: yes }) }), true),
+    merged(weighted([1, fillX], [1, callAtX]), fc.constant({ client: 'b', isAwaited: true })),
+    fc.constant('resume'),
+    show,
+  )
+  const inOneTurn = fc.array(ofA(weighted([6, callAtX], [1, clientCall]), false), {
+    minLength: 2,
+    maxLength: 4,
+  })
+  const ownStep = weighted<unknown>([8, byClient(anyCall)], [3, byClient(transaction)], [2, byRedis(command)])
+  return {
+    first: weighted<unknown[]>([2, fc.tuple(byClient(fillX))], [1, opening]),
+    next: weighted<unknown[]>(
+      [14, fc.tuple(ownStep)],
+      [14, fc.tuple(step)],
+      [1, race],
+      [1, fc.tuple(inOneTurn, weighted([5, show], [1, ofA(closeOfA, true)])).map((parts) => parts.flat())],
+      [1, fc.tuple(byClient(fillX), ofClient('scan', {}))],
+      [1, opening],
+    ),
+  }
+}
 
 const READS = /^(get|getEntry|has|getMany|scan|watch)$/
 
@@ -314,21 +360,29 @@ function completed(drawn: Call, isProgramInDatabase: boolean): Call {
   const inDatabase = !isOfClient && isProgramInDatabase !== (drawn.inDatabase ?? false)
   const { keyspace: own, ...rest } = drawn
   const fits =
-    !isOfClient && keys.every((one) => one.startsWith(PREFIX)) && (own?.codec !== 'raw' || READS.test(method))
+    !isOfClient &&
+    keys.every((one) => one.startsWith(PREFIX)) &&
+    (own?.codec !== 'raw' || READS.test(method) || 'on' in drawn)
   const fitting = (fits ? own : undefined) ?? (method === 'clear' && !inDatabase ? {} : undefined)
   return { ...rest, keys, inDatabase, ...(fitting && { keyspace: fitting }) }
 }
 
-export const programs: fc.Arbitrary<Program> = fc
-  .record({
-    first: weighted<unknown[]>([1, fc.constant([])], [4, opening]),
-    rest: steps,
-    inDatabase: of(false, false, true),
-    hasNearCache: of(false, false, true),
-  })
-  .map(({ first, rest, inDatabase, hasNearCache }) => ({
-    hasNearCache,
-    steps: [first, ...rest]
-      .flat()
-      .map((one) => (typeof one === 'string' ? (one as 'tick') : completed(one as Call, inDatabase))),
-  }))
+const programsOf = (sequences: Sequences): fc.Arbitrary<Program> =>
+  fc
+    .record({
+      first: sequences.first,
+      rest: fc.array(sequences.next, { maxLength: 9, size: 'max' }),
+      inDatabase: of(false, false, true),
+      hasNearCache: of(false, false, true),
+    })
+    .map(({ first, rest, inDatabase, hasNearCache }) => ({
+      hasNearCache,
+      steps: [first, ...rest]
+        .flat()
+        .map((one) => (typeof one === 'string' ? (one as 'tick') : completed(one as Call, inDatabase))),
+    }))
+
+export const programs: fc.Arbitrary<Program> = fc.oneof(
+  { weight: 6, arbitrary: programsOf(withoutCollections) },
+  ...COLLECTION_TYPES.map((type) => ({ weight: 1, arbitrary: programsOf(withCollections(type)) })),
+)

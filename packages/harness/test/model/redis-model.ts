@@ -1,7 +1,16 @@
 // What a Redis command does to the entries of model.ts. It knows no tags: it cannot read a tagged value, which exists until it expires.
+import { collectionModel } from './collection-model.ts'
 import { ANY, eachKey, either, refuse, step } from './execution.ts'
-import { type Call, KEYS, LARGE, LOCK, type Value } from './program.ts'
-import { noteLoads, now, stored, write } from './state.ts'
+import {
+  type Call,
+  type CollectionCall,
+  type CollectionType,
+  KEYS,
+  LARGE,
+  LOCK,
+  type Value,
+} from './program.ts'
+import { noteLoads, now, stored, unexpired, write } from './state.ts'
 
 export function redisModel(call: Call): unknown {
   if (call.method === 'KEYS') return eachKey(KEYS, (key) => isListed(key) || undefined)
@@ -23,8 +32,9 @@ function isListed(key: string): boolean {
 }
 
 function carryOut({ method, keys: [key = ''], operand, options }: Call): unknown {
-  const entry = now() < (stored(key)?.deadline ?? 0) ? stored(key) : undefined
-  if (entry?.tagging && (method === 'GET' || method === 'INCR')) return refuse(ANY)
+  const entry = unexpired(key)
+  if (method in collectionCommands) return carryOutOnCollection(key, method, operand as unknown[])
+  if ((entry?.tagging ?? entry?.collection) && (method === 'GET' || method === 'INCR')) return refuse(ANY)
   // The cluster port does not look into a large value, so it may count a stale one.
   const mayCount = (): boolean => !entry && stored(key)?.value === LARGE && isListed(key) && either()
   switch (method) {
@@ -60,4 +70,28 @@ function carryOut({ method, keys: [key = ''], operand, options }: Call): unknown
     default:
       throw new Error(`the model has no command ${method}`)
   }
+}
+
+/** Each command means the same as a call of the client with the codec `text`. */
+const collectionCommands: Record<string, [CollectionType, method: string]> = {
+  ZADD: ['sortedSet', 'add'],
+  ZINCRBY: ['sortedSet', 'incr'],
+  ZSCORE: ['sortedSet', 'score'],
+  RPUSH: ['list', 'push'],
+  LPOP: ['list', 'shift'],
+  LRANGE: ['list', 'range'],
+  HSET: ['hash', 'set'],
+  HGET: ['hash', 'get'],
+  SADD: ['stringSet', 'add'],
+  SMEMBERS: ['stringSet', 'getAll'],
+}
+
+/** A command has the score before the member, and its reply has only text and integers. */
+function carryOutOnCollection(key: string, command: string, words: readonly unknown[]): unknown {
+  const [type, method] = collectionCommands[command]
+  const args = type === 'sortedSet' ? words.toReversed() : words
+  const call: CollectionCall = { type, codec: 'text', method, args, options: {} }
+  const result = collectionModel(key, call)
+  if (typeof result === 'boolean') return Number(result)
+  return type === 'sortedSet' ? (result as number | undefined)?.toString() : result
 }

@@ -1,7 +1,8 @@
 // Searches for an order of the model's steps that explains a recorded run, as a checker of linearizability does.
 import { inspect } from 'node:util'
+import { comesAfter } from './call-order.ts'
 import { advance, type Progress, step } from './execution.ts'
-import { ClientModel, comesAfter } from './model.ts'
+import { ClientModel } from './model.ts'
 import { type CallEvent, type RecordedCall, TICK_MS, type Version } from './program.ts'
 import { redisModel } from './redis-model.ts'
 import { pass, type State } from './state.ts'
@@ -158,7 +159,7 @@ function codeOf(call: RecordedCall, around: Surroundings): () => unknown {
 
 /** A load may store its value after its caller has gone, a wait may get its lock for a moment, and a batch has an outcome for each key. */
 const isNotDone = ({ method, events }: RecordedCall): boolean =>
-  events.some(({ value }) => value === 'CLOSED') && !/getOrSet|lock|Many/.test(method)
+  events.some(({ value }) => value === 'CLOSED') && !/^(getOrSet|lock|setMany|delMany)$/.test(method)
 
 const hasWritten = (before: State, after: State): boolean =>
   Object.entries(after.keys).some(

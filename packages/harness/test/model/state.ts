@@ -1,6 +1,14 @@
 // The state of the cache in the model (model.ts). The functions act on the store of the call whose step is running.
 import { type ANY, currentStep } from './execution.ts'
-import { type Change, LARGE, type Span, storedKey, type Value, type Version } from './program.ts'
+import {
+  type Change,
+  type CollectionType,
+  LARGE,
+  type Span,
+  storedKey,
+  type Value,
+  type Version,
+} from './program.ts'
 
 export interface State {
   now: number
@@ -37,6 +45,15 @@ export interface Entry {
   readonly counted?: readonly number[]
   /** For a lock: the position of the call that holds it. */
   readonly holder?: number
+  /** For a collection, whose `value` is its summary. Invariant: it has at least one element. */
+  readonly collection?: { readonly type: CollectionType; readonly elements: readonly Element[] }
+}
+
+export interface Element {
+  /** A member or a field. The elements of a list have none, and the others are in the order of their names. */
+  readonly name?: string
+  /** A score, or the stored text of a value. */
+  readonly value: Value
 }
 
 /** An entry as a call finds it. */
@@ -76,13 +93,16 @@ export const loadsOf = (key: string): Loads => stateOf(key)[1].loads
 /** Returns the latest entry, even if it has expired or was invalidated. */
 export const stored = (key: string): Entry | undefined => historyOf(key).at(-1)
 
+/** Returns the entry that a Redis command finds, invalidated or not. */
+export const unexpired = (key: string): Entry | undefined =>
+  now() < (stored(key)?.deadline ?? 0) ? stored(key) : undefined
+
 /** Whether the entry has a stale window that has not ended. */
 export const isInWindow = (entry: Entry | undefined): boolean =>
   Boolean(entry?.windowMs && now() < entry.deadline + entry.windowMs)
 
 /** Whether the key has an entry with tags, invalidated or not. */
-export const isTagged = (key: string): boolean =>
-  stored(key)?.tagging !== undefined && now() < (stored(key)?.deadline ?? 0)
+export const isTagged = (key: string): boolean => unexpired(key)?.tagging !== undefined
 
 /** A transaction checks no tags and does not look into a large value, so it finds such an entry even if reads miss it. */
 export function unchecked(key: string): Entry | undefined {
@@ -123,6 +143,18 @@ export function dryRun<T>(run: () => T): { result: T; hasWritten: boolean } {
     }
   } finally {
     state.keys = before
+  }
+}
+
+/** Runs the function, and undoes its writes if it throws. */
+export function atomically(run: () => void): void {
+  const state = currentState()
+  const before = { ...state.keys }
+  try {
+    run()
+  } catch (error) {
+    state.keys = before
+    throw error
   }
 }
 

@@ -40,6 +40,21 @@ export class Surroundings {
     )
   }
 
+  /** Whether another call may use one of the keys during this call. Calls without keys, such as `clear` and ticks, use all. */
+  hasRival(keys: readonly string[]): boolean {
+    const call = this.#call
+    // A call on a collection has no background work.
+    const endOf = ({ on, events, to, quietAt }: RecordedCall): number =>
+      on && events[0]?.name === 'resolved' ? to : quietAt
+    return this.#calls.some(
+      (other) =>
+        other !== call &&
+        other.from < call.to &&
+        endOf(other) > call.from &&
+        keys.some((key) => other.keys.length === 0 || other.keys.includes(key)),
+    )
+  }
+
   /** Returns the invalidations of the call's scope that can have begun before the current step. */
   invalidations(): Invalidation[] {
     const window = currentWindow()

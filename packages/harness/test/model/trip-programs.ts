@@ -1,21 +1,38 @@
 // Draws the programs with a round trip: a random program, the trip, reads of what that program has used, and more random calls.
 import * as fc from 'fast-check'
-import { type Call, KEYS, LARGE, type Program, TICK_MS, type Trip } from './program.ts'
+import {
+  type Call,
+  type CollectionCall,
+  KEYS,
+  LARGE,
+  type Program,
+  TICK_MS,
+  type Trip,
+  usesCollection,
+} from './program.ts'
 import { programs } from './programs.ts'
 
 type Step = Program['steps'][number]
 
 const isCall = (step: Step): step is Call => typeof step === 'object'
 
-/** Together these calls show each key's value, deadline, tags and stale window, and whether a Redis client finds it. */
+const iterationOf = (on: CollectionCall): CollectionCall => ({
+  ...on,
+  method: 'iterate',
+  args: [],
+  options: {},
+})
+
+/** Together these calls show each key's value or elements, deadline, tags and stale window, and whether a Redis client finds it. */
 function readsOf(calls: readonly Call[]): Call[] {
-  const reads = calls.flatMap(({ inDatabase, keyspace, keys }): Call[] => {
+  const reads = calls.flatMap(({ inDatabase, keyspace, keys, on }): Call[] => {
     const common = { inDatabase, options: {}, isAwaited: true }
     const { tagScope } = keyspace ?? {}
     const view = { ...common, client: 'c', ...(tagScope && { keyspace: { tagScope } }) } as const
     return [
       { ...common, client: 'redis', method: 'KEYS', keys: [] },
       { ...view, method: 'scan', keys: [] },
+      ...(on ? [{ ...view, method: `${on.type}.iterate`, keys, on: iterationOf(on) }] : []),
       ...keys.map((key): Call => ({
         ...view,
         method: 'getEntry',
@@ -63,9 +80,12 @@ const trips = fc.record<Trip>({
   keyvIn: fc.constantFrom(undefined, undefined, undefined, undefined, 'cache', 'database'),
 })
 
+/** An export fails if it meets a collection. */
+const mayHaveCollections = ({ steps }: Program): boolean => steps.filter(isCall).some(usesCollection)
+
 export const tripPrograms: fc.Arbitrary<Program> = fc
   .tuple(programs, fc.constantFrom('backup', 'export'), trips, programs)
-  .map((drawn) => withTrip(...drawn))
+  .map(([first, method, ...rest]) => withTrip(first, mayHaveCollections(first) ? 'backup' : method, ...rest))
 
 const [X = '', Y = '', Z = ''] = KEYS
 const ofA = { client: 'a', isAwaited: true } as const

@@ -2,7 +2,7 @@
  * A non-cryptographic hash for comparing replicas: two independent 32-bit lanes of MurmurHash3 (Appleby, public domain). Hashes are
  * combined by addition, so the result does not depend on the order in which the state was built (rule 21).
  */
-export interface Hash {
+export interface HashValue {
   readonly low: number
   readonly high: number
 }
@@ -20,12 +20,12 @@ export function emptySum(): HashSum {
   return { low: 0, high: 0 }
 }
 
-export function addHash(sum: HashSum, hash: Hash): void {
+export function addHash(sum: HashSum, hash: HashValue): void {
   sum.low = (sum.low + hash.low) >>> 0
   sum.high = (sum.high + hash.high) >>> 0
 }
 
-export function subtractHash(sum: HashSum, hash: Hash): void {
+export function subtractHash(sum: HashSum, hash: HashValue): void {
   sum.low = (sum.low - hash.low) >>> 0
   sum.high = (sum.high - hash.high) >>> 0
 }
@@ -167,7 +167,7 @@ export function finishHash(hash: number): number {
   return (lane ^ (lane >>> 16)) >>> 0
 }
 
-export function hashOf(numbers: readonly number[], bytes: readonly Uint8Array[]): Hash {
+export function hashOf(numbers: readonly number[], bytes: readonly Uint8Array[]): HashValue {
   return { low: laneOf(laneSeeds.low, numbers, bytes), high: laneOf(laneSeeds.high, numbers, bytes) }
 }
 
@@ -179,7 +179,7 @@ function laneOf(seed: number, numbers: readonly number[], bytes: readonly Uint8A
 }
 
 /** Returns 16 hex digits. */
-export function hashToHex(hash: Hash): string {
+export function hashToHex(hash: HashValue): string {
   return hash.high.toString(16).padStart(8, '0') + hash.low.toString(16).padStart(8, '0')
 }
 

@@ -1,7 +1,7 @@
 // The header that a checkpoint stores alongside a shard's rows. It repeats the totals of the rows, so that a missing row is detected.
 import { NOEVICTION_LEVEL } from '@quorate/protocol'
 import { BadStateError } from './rows/bad-state-error.ts'
-import type { Hash } from './hash.ts'
+import type { HashValue } from './hash.ts'
 import { rowReader } from './rows/row-reader.ts'
 import { rowWriter } from './rows/row-writer.ts'
 
@@ -14,8 +14,8 @@ export interface MachineHeader {
   readonly answerBytes: number
   readonly entries: number
   readonly entryBytes: number
-  readonly slotHash: Hash
-  readonly sessionHash: Hash
+  readonly slotHash: HashValue
+  readonly sessionHash: HashValue
   /** Whether near caches may hold keys of this shard (`ShardState.isTracked`). */
   readonly isTracked: boolean
   readonly isWatched: boolean

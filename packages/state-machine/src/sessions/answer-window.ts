@@ -6,7 +6,7 @@
  */
 import { limits } from '@quorate/protocol'
 import { failInvariant } from '../assert.ts'
-import { addHash, emptySum, type Hash } from '../hash.ts'
+import { addHash, emptySum, type HashValue } from '../hash.ts'
 import {
   type ExecutedAnswer,
   type MovedAnswer,
@@ -106,7 +106,7 @@ export class AnswerWindow {
   }
 
   /** Returns the sum of the hashes of all encoded answers. */
-  hash(): Hash {
+  hash(): HashValue {
     const sum = emptySum()
     const ring = this.#ring
     for (let at = 0; at < ring.length; at += STRIDE)

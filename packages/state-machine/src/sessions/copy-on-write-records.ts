@@ -4,11 +4,11 @@
  * the records that changed since the sum was last requested.
  */
 import { assert } from '../assert.ts'
-import { addHash, emptySum, type Hash, type HashSum, subtractHash } from '../hash.ts'
+import { addHash, emptySum, type HashValue, type HashSum, subtractHash } from '../hash.ts'
 
 export interface CopyOnWriteOptions<Key, Record> {
   readonly clone: (record: Record) => Record
-  readonly hash: (record: Record) => Hash
+  readonly hash: (record: Record) => HashValue
   readonly name: (key: Key) => string
 }
 
@@ -20,7 +20,7 @@ export class CopyOnWriteRecords<Key, Record> {
   #frozen: Map<Key, Record | null> | null = null
   readonly #sum: HashSum = emptySum()
   /** Each record's current contribution to `#sum`. */
-  readonly #summed: Map<Key, Hash> = new Map<Key, Hash>()
+  readonly #summed: Map<Key, HashValue> = new Map<Key, HashValue>()
   readonly #unsummed: Set<Key> = new Set<Key>()
 
   constructor(options: CopyOnWriteOptions<Key, Record>) {
@@ -77,7 +77,7 @@ export class CopyOnWriteRecords<Key, Record> {
     this.#frozen = null
   }
 
-  hash(): Hash {
+  hash(): HashValue {
     for (const key of this.#unsummed) {
       const before = this.#summed.get(key)
       if (before !== undefined) subtractHash(this.#sum, before)

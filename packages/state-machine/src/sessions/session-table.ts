@@ -5,7 +5,7 @@ import { limits } from '@quorate/protocol'
 import { AnswerWindow } from './answer-window.ts'
 import { assert } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
-import type { Hash } from '../hash.ts'
+import type { HashValue } from '../hash.ts'
 import type { RowChange } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import {
@@ -174,7 +174,7 @@ export class SessionTable {
     }
   }
 
-  hash(): Hash {
+  hash(): HashValue {
     return this.#sessions.hash()
   }
 

@@ -3,7 +3,7 @@ import type { SessionId } from '@quorate/protocol'
 import { limits } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { AnswerWindow } from './answer-window.ts'
-import { type Hash, hashOf } from '../hash.ts'
+import { type HashValue, hashOf } from '../hash.ts'
 import { rowReader } from '../rows/row-reader.ts'
 import { rowWriter } from '../rows/row-writer.ts'
 import { decodeStoredAnswer, encodeStoredAnswer, type StoredAnswer, withOwnBytes } from './stored-answer.ts'
@@ -39,7 +39,7 @@ export function storeAnswer({ answers }: StoredSession, sequence: number, stored
   else answers.setOther(sequence, withOwnBytes(stored))
 }
 
-export function hashSession({ id, ackedUpTo, lastUse, answers }: StoredSession): Hash {
+export function hashSession({ id, ackedUpTo, lastUse, answers }: StoredSession): HashValue {
   const { low, high } = answers.hash()
   return hashOf([id.group, id.version, ackedUpTo, lastUse, answers.size, low, high], [])
 }

@@ -4,7 +4,7 @@ import type { Answer, Result, Value } from '@quorate/protocol'
 import { decodeValue, encodeValue, limits, programStatuses, unpooled } from '@quorate/protocol'
 import { assert, unreachable } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
-import { type Hash, hashOf } from '../hash.ts'
+import { type HashValue, hashOf } from '../hash.ts'
 import type { RowReader } from '../rows/row-reader.ts'
 import { type RowWriter, rowWriter } from '../rows/row-writer.ts'
 
@@ -29,7 +29,7 @@ export interface StoredAnswer {
   /** The encoded size of the answer, including its sequence number. */
   readonly bytes: number
   /** Computed lazily, because most answers are acknowledged before their hash is needed. */
-  hash: Hash | null
+  hash: HashValue | null
 }
 
 /** The tag of each result type in the disk format. */
@@ -85,7 +85,7 @@ function resultWithOwnBytes(result: StoredResult): StoredResult {
   return { ...result, value: { type: 'bytes', bytes: unpooled(result.value.bytes) } }
 }
 
-export function storedAnswerHash(sequence: number, stored: StoredAnswer): Hash {
+export function storedAnswerHash(sequence: number, stored: StoredAnswer): HashValue {
   stored.hash ??= hashOf([], [encodeAlone(sequence, stored)])
   return stored.hash
 }
@@ -97,7 +97,7 @@ const writtenView = new DataView(written.buffer)
  * Computes `storedAnswerHash` for a `written` answer without creating the answer object. `version` is used for both the result and the
  * position.
  */
-export function writtenHash(sequence: number, epoch: number, version: number, t: number): Hash {
+export function writtenHash(sequence: number, epoch: number, version: number, t: number): HashValue {
   writtenView.setFloat64(0, sequence, true)
   written[8] = tag.written
   writtenView.setFloat64(9, epoch, true)

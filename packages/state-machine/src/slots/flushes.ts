@@ -3,7 +3,7 @@
 // Like an expired entry, a flushed entry stays in the totals, the hash and the deadline index until it is removed, and is absent for everybody.
 import { decodeValue, isFlushedWith, pinnedDatabases, type Value } from '@quorate/protocol'
 import { assert } from '../assert.ts'
-import { addHash, emptySum, type Hash, hashOf } from '../hash.ts'
+import { addHash, emptySum, type HashValue, hashOf } from '../hash.ts'
 import type { RowChange } from '../replicated-state.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { FLUSH_KEY, rowKind } from '../rows/row-kind.ts'
@@ -76,7 +76,7 @@ export class Flushes {
   }
 
   /** Returns 0 without a flush, as in the releases that have none. */
-  hash(): Hash {
+  hash(): HashValue {
     const sum = emptySum()
     for (const { slot, version, bytes } of this.#bySlot.values())
       addHash(sum, hashOf([slot, version, bytes], [FLUSH_KEY]))

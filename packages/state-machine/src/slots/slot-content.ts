@@ -1,7 +1,7 @@
 // The totals of one slot's entries, and their row format (kind 2). An empty slot has no row.
 import { limits } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
-import { type Hash, hashOf } from '../hash.ts'
+import { type HashValue, hashOf } from '../hash.ts'
 import { rowReader } from '../rows/row-reader.ts'
 import { rowWriter } from '../rows/row-writer.ts'
 
@@ -27,7 +27,7 @@ export function noContent(slot: number): SlotContent {
   return { slot, count: 0, bytes: 0, pinnedBytes: 0, low: 0, high: 0 }
 }
 
-export function hashContent({ slot, count, bytes, pinnedBytes, low, high }: SlotContent): Hash {
+export function hashContent({ slot, count, bytes, pinnedBytes, low, high }: SlotContent): HashValue {
   const numbers = [slot, count, bytes, low, high]
   return hashOf(pinnedBytes === 0 ? numbers : [...numbers, pinnedBytes], [])
 }

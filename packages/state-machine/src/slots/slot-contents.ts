@@ -7,7 +7,7 @@ import { assert, failInvariant } from '../assert.ts'
 import {
   emptySum,
   finishHash,
-  type Hash,
+  type HashValue,
   hashNumberInto,
   type HashSum,
   type HashLanes,
@@ -131,7 +131,7 @@ export class SlotContents {
   }
 
   /** Returns the sum of the hashes of all non-empty slots. Only the slots that changed since the last call are rehashed. */
-  hash(): Hash {
+  hash(): HashValue {
     const fields = this.#fields
     let low = this.#sum.low | 0
     let high = this.#sum.high | 0

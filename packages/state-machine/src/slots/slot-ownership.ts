@@ -3,7 +3,7 @@
 import { compareBytes, limits, nextSlotIn } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
-import { emptySum, type Hash, hashOf } from '../hash.ts'
+import { emptySum, type HashValue, hashOf } from '../hash.ts'
 import { rowReader } from '../rows/row-reader.ts'
 import { rowWriter } from '../rows/row-writer.ts'
 import { isServed, type SlotOwner, type SlotState } from './slot-owner.ts'
@@ -33,7 +33,7 @@ export class SlotOwnership {
   /**
    * The cached hash, or null if it must be recomputed. It is computed lazily because every step of a move changes it and it is rarely read.
    */
-  #hash: Hash | null = emptySum()
+  #hash: HashValue | null = emptySum()
   #dirty = false
   #frozenRow: Uint8Array | null = null
 
@@ -48,7 +48,7 @@ export class SlotOwnership {
   }
 
   /** The hash of the ownership row. Zero if no slot has ever been touched, in which case there is no row. */
-  get hash(): Hash {
+  get hash(): HashValue {
     this.#hash ??= rowHash(this.encode())
     return this.#hash
   }
@@ -249,7 +249,7 @@ function sameOwner(left: SlotOwner, right: SlotOwner): boolean {
   )
 }
 
-function rowHash(row: Uint8Array): Hash {
+function rowHash(row: Uint8Array): HashValue {
   return hashOf([], [row])
 }
 

@@ -1,7 +1,7 @@
 // Tracks which slots a shard serves, and the totals of each slot's entries.
 import { failInvariant } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
-import { addHash, type Hash } from '../hash.ts'
+import { addHash, type HashValue } from '../hash.ts'
 import type { SlotDigest } from '@quorate/protocol'
 import type { RowChange } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
@@ -187,7 +187,7 @@ export class SlotTable {
       for (const slot of this.slotsIn(state)) this.#countUnserved(slot, 1)
   }
 
-  hash(): Hash {
+  hash(): HashValue {
     const sum = { ...this.#contents.hash() }
     addHash(sum, this.#ownership.hash)
     addHash(sum, this.flushes.hash())

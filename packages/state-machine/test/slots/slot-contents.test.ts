@@ -1,7 +1,7 @@
 // The contents of the slots, compared with a map of objects.
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { addHash, emptySum, type Hash } from '../../src/hash.ts'
+import { addHash, emptySum, type HashValue } from '../../src/hash.ts'
 import { hashContent, type SlotContent } from '../../src/slots/slot-content.ts'
 import { SlotContents } from '../../src/slots/slot-contents.ts'
 
@@ -14,7 +14,7 @@ const step = fc.oneof(
   fc.record({ do: fc.constantFrom('freeze' as const, 'release' as const, 'hash' as const) }),
 )
 
-const hashOfAll = (slots: ReadonlyMap<number, readonly number[]>): Hash => {
+const hashOfAll = (slots: ReadonlyMap<number, readonly number[]>): HashValue => {
   const sum = emptySum()
   for (const [slot, lows] of slots) if (lows.length > 0) addHash(sum, hashContent(contentOf(slot, lows)))
   return sum
@@ -30,7 +30,7 @@ function contentOf(slot: number, lows: readonly number[]): SlotContent {
 test('SlotContents matches a plain map, and its frozen part keeps the counts from the time of the freeze', async () => {
   await fc.assert(
     fc.property(fc.array(step, { size: 'max', maxLength: 120 }), (steps) => {
-      const hashes: [found: Hash, expected: Hash][] = []
+      const hashes: [found: HashValue, expected: HashValue][] = []
       const contents = new SlotContents()
       const slots = new Map<number, number[]>()
       let dirty = new Set<number>()

@@ -11,7 +11,7 @@ const TOP_LEVEL_TESTS_MAX = 20
 const otherFolders: Readonly<Record<string, readonly string[]>> = {
   cli: ['docs'],
   harness: ['compatibility', 'end-to-end', 'features', 'model', 'redis-port'],
-  testing: ['options', 'transactions'],
+  testing: ['collections', 'options', 'transactions'],
 }
 
 describe.each(packageNames)('in packages/%s/test', (name) => {

@@ -17,7 +17,7 @@ import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
 import { withKey } from './api/unreadable.ts'
 import { isLargeHead } from './values/large-value.ts'
 import { withinWindow } from './values/stale-window.ts'
-import { decodeUserValue } from './values/value.ts'
+import { decodeUserValue, holdsCollection } from './values/value.ts'
 
 export class AnswerDecoder {
   readonly #policy: DecodePolicy
@@ -54,7 +54,7 @@ export class AnswerDecoder {
 
   /** Like `seen`, for `getOrSet`, whose caller would take the record of a lock for its loader's value. */
   readonly seenForLoad = (answer: AppliedAnswer, age: Age, cached?: CachedValue): KeyState => {
-    refuseLock(answer)
+    refuseLockOrCollection(answer)
     return this.seen(answer, age, cached)
   }
 
@@ -145,10 +145,14 @@ function versionOf({ result, position }: AppliedAnswer): number {
   return result.type === 'written' || result.type === 'touched' ? result.version : position.version
 }
 
-/** @throws QuorateError `WRONG_TYPE`, `not-done`, if the answer has the record of a lock. */
-export function refuseLock({ result }: AppliedAnswer): void {
-  if (result.type === 'entry' && result.value.type === 'bytes' && hasLockForm(result.value.bytes))
+/** @throws QuorateError `WRONG_TYPE`, `not-done`, if the answer has the record of a lock or the head of a collection. */
+export function refuseLockOrCollection({ result }: AppliedAnswer): void {
+  if (result.type !== 'entry' || result.value.type !== 'bytes') return
+  if (hasLockForm(result.value.bytes))
     throw new QuorateError('WRONG_TYPE', 'not-done', 'the key holds a lock', {
       hint: 'give the lock another name than the entry, for example with the prefix lock:',
     })
+  // A call with tags would take a collection for a miss, and overwrite it.
+  const collection = decodeCollectionHeader(result.value.bytes)
+  if (collection !== null) throw holdsCollection(collection.type)
 }

@@ -17,7 +17,7 @@ import {
   windowOf,
   withoutWindow,
 } from '@quorate/protocol'
-import { AnswerDecoder, refuseLock, seenWithoutValue } from './answer-decoder.ts'
+import { AnswerDecoder, refuseLockOrCollection, seenWithoutValue } from './answer-decoder.ts'
 import type { Duration } from './api/duration.ts'
 import {
   checkedFlag,
@@ -322,7 +322,7 @@ export class TaggedReads {
         if (shape.decoder !== 'seenForLoad' && rawValue(answer) === null) this.#countMiss(answer)
         return decode(answer, age, cached)
       }
-      if (shape.decoder === 'seenForLoad') refuseLock(answer)
+      if (shape.decoder === 'seenForLoad') refuseLockOrCollection(answer)
       const ttlMs = remainingMs(result.expiresAt, answer.position.t)
       return this.#checked(shape, query, { answer, age, cached, tagged, ttlMs }, options ?? {}, deadlineAt)
     }

@@ -185,8 +185,8 @@ export interface Cache extends AsyncDisposable, Collections, Counting, Locking, 
    * value. Several loaders can run if the cluster is slow or away, or if a load fails, finds nothing or hangs; see `whenAway`. One `timeout`
    * covers everything, including the loader. The load continues while any caller of this client waits.
    *
-   * While a key is loading, it counts as missing. A key that holds a lock is refused with `WRONG_TYPE`. If the key is deleted or written
-   * meanwhile, the loaded value is not stored. The end of its stale window counts as a deletion.
+   * While a key is loading, it counts as missing. A key that holds a lock or a collection is refused with `WRONG_TYPE`. If the key is
+   * deleted or written meanwhile, the loaded value is not stored. The end of its stale window counts as a deletion.
    *
    * Rejects with the error that `loader` throws, or if the key cannot be read. If the loader throws or finds nothing, this client's calls
    * that were already waiting when it started share that result, except an `AbortError`; later calls load again. A loaded value that cannot

@@ -4,7 +4,6 @@
 // their places, holds them, and continues them.
 import assert from 'node:assert/strict'
 import { type GroupId, limits, type TransactionChange } from '@quorate/protocol'
-import { CarrierCall } from './bundled-call.ts'
 import type { Call, Destination } from './call.ts'
 import { behindEarlierCall, isLeaderUnreachable } from './failures.ts'
 import { leaveWindow } from './leave-window.ts'
@@ -165,7 +164,7 @@ export class CallOrder implements KeyQueuesOwner {
   /** Must be called while a write still has its sequence number, and be followed by `startReleased`. */
   ended(call: Call, isExecuted: boolean): void {
     // A carrier has only borrowed the places of its first call.
-    if (call instanceof CarrierCall) return
+    if (call.isCarrier) return
     const { session, sequence, commands, openAttempts } = call.sent
     const last = sequence + commands - 1
     const isAbandoned = !isExecuted && openAttempts > 0 && session !== null

@@ -13,9 +13,9 @@ function uncommented(file: string, name: string, membersMin: number): string[] {
 }
 
 test.each([
-  ['api/cache.ts', 'Cache extends AsyncDisposable, Counting, Locking, Tagging', 13],
+  ['api/cache.ts', 'Cache extends AsyncDisposable, Collections, Counting, Locking, Tagging', 13],
   ['api/admin.ts', 'Admin', 13],
-  ['api/keyspace.ts', 'Keyspace<Value> extends Counting, Locking, Tagging', 13],
+  ['api/keyspace.ts', 'Keyspace<Value> extends Collections<Value>, Counting, Locking, Tagging', 13],
   ['api/counting.ts', 'Counting', 1],
   ['api/tags.ts', 'Tagging', 3],
   ['api/lock.ts', 'Locking', 4],

@@ -145,6 +145,7 @@ it('a program is decoded as it was encoded, and a truncated program fails', asyn
     watched: fc.array(fc.record({ key: word, version: fc.nat() })),
     scripts: fc.array(word),
     isTransaction: fc.boolean(),
+    abortsOnError: fc.boolean(),
     mayChangeSlot: fc.boolean(),
     blocksIfEmpty: fc.boolean(),
     isUncounted: fc.boolean(),

@@ -105,6 +105,27 @@ it('a patient call outlasts an outage, although an impatient one has shared its 
   expect(await wait(line.range(0, -1))).toEqual([0, 2])
 })
 
+it('the push after an aborted one waits until the shard can be told never to execute that one', async () => {
+  const { cluster, wait, connectBoth } = await startDatabases()
+  const database = (await connectBoth({ timeout: 30_000 })).cache.database(0)
+  const line = database.list('line')
+  await wait(line.push(0))
+  cluster.hub.setFault((from) => (from.startsWith('client') ? [] : [0]))
+  // An earlier write of another key keeps the session from acknowledging the aborted one.
+  const other = database.set('other', 0)
+  await cluster.run(1)
+  const controller = new AbortController()
+  const aborted = endOf(line.push(1, { signal: controller.signal }))
+  await cluster.run(1)
+  controller.abort()
+  expect(await wait(aborted)).toBe('ABORTED unknown')
+  cluster.hub.setFault(null)
+  const next = line.push(2).then(() => 'next')
+  expect(await wait(Promise.race([other.then(() => 'other'), next]))).toBe('other')
+  await wait(next)
+  expect(await wait(line.range(0, -1))).toEqual([0, 2])
+})
+
 it('a transaction with a collection needs a finalized upgrade, and a push does not', async () => {
   const { cluster, wait, admin, connectBoth } = await startDatabases({
     settings: { initialLevel: LEVEL_MIN, finalizesAlone: false },

@@ -313,6 +313,16 @@ test("getOrSet resolves with its loader's value if the key has become a collecti
   expect(await cache.list('key').range(0, -1)).toEqual(['element'])
 })
 
+test.each([{}, { tags: ['t'] }])(
+  'getOrSet with the options %o leaves a collection alone',
+  async (options) => {
+    const cache = await open()
+    await cache.list('key').push('element')
+    await expect(cache.getOrSet('key', () => 'loaded', options)).rejects.toMatchObject(refused('WRONG_TYPE'))
+    expect(await cache.list('key').size()).toBe(1)
+  },
+)
+
 test('a near cache loses a key that becomes a collection', async () => {
   const cache = await open({ nearCacheBytes: 1_000_000, consistency: 'lease' })
   for (const _ of upTo(3)) expect(await cache.get('k')).toBeUndefined()

@@ -169,6 +169,17 @@ const calls: Record<string, [call: Call, obeys: string, fulfils: string]> = {
   transaction: [(view, o) => view.transaction((tx) => tx.del('k'), o), OPERATION, READING],
   'tx.set': [inTransaction((tx, o) => tx.set('k', 1, o)), 'ttl evict', `${RECORD} consistency`],
   'tx.incr': [inTransaction((tx, o) => tx.incr('n', 1, o)), 'ttl', `${RECORD} consistency`],
+  sortedSet: [(view, o) => view.sortedSet('z', o), 'ttl', READING],
+  list: [(view, o) => view.list('l', o), 'ttl codec', READING],
+  hash: [(view, o) => view.hash('h', o), 'ttl codec', READING],
+  stringSet: [(view, o) => view.stringSet('s', o), 'ttl', READING],
+  'list.push': [(view, o) => view.list('l').push(1, o), OPERATION, READING],
+  'sortedSet.rank': [(view, o) => view.sortedSet('z').rank('a', o), OPERATION, READING],
+  'sortedSet.rangeByScore': [
+    (view, o) => view.sortedSet('z').rangeByScore(0, 1, o),
+    `${OPERATION} limit`,
+    READING,
+  ],
   keyspace: [
     (view, o) => view.keyspace('p:', o),
     'ttl tags bytes classes codec consistency frozen near retryInvalidations tagScope',

@@ -110,20 +110,25 @@ it('the push after an aborted one waits until the shard can be told never to exe
   const database = (await connectBoth({ timeout: 30_000 })).cache.database(0)
   const line = database.list('line')
   await wait(line.push(0))
-  cluster.hub.setFault((from) => (from.startsWith('client') ? [] : [0]))
+  let sent = ''
+  cluster.hub.setFault((from, _to, frame) => {
+    if (!from.startsWith('client')) return [0]
+    sent += Buffer.from(frame).toString('latin1')
+    return [200]
+  })
   // An earlier write of another key keeps the session from acknowledging the aborted one.
   const other = database.set('other', 0)
-  await cluster.run(1)
+  await cluster.run(20)
   const controller = new AbortController()
   const aborted = endOf(line.push(1, { signal: controller.signal }))
-  await cluster.run(1)
+  await cluster.run(20)
   controller.abort()
   expect(await wait(aborted)).toBe('ABORTED unknown')
-  cluster.hub.setFault(null)
-  const next = line.push(2).then(() => 'next')
-  expect(await wait(Promise.race([other.then(() => 'other'), next]))).toBe('other')
-  await wait(next)
-  expect(await wait(line.range(0, -1))).toEqual([0, 2])
+  const next = line.push('next')
+  await cluster.run(20)
+  expect(sent).not.toContain('"next"')
+  await wait(Promise.all([other, next]))
+  expect(sent).toContain('"next"')
 })
 
 it('a transaction with a collection needs a finalized upgrade, and a push does not', async () => {

@@ -59,19 +59,18 @@ test('every run sees one moment, and a function with n fixed reads ends within n
       tx.on(other.list('{t}line')).push(count)
       tx.on(other.sortedSet('{t}board')).incr('a')
     })
-  await writeAll()
   const views: unknown[][] = []
   await cache.transaction(async (tx) => {
     const view: unknown[] = []
-    views.push(view)
+    expect(views.push(view)).toBeLessThanOrEqual(4)
     for (const read of [
       () => tx.on(line).size(),
       () => tx.get('{t}count'),
       () => tx.on(board).score('a'),
       async () => (await tx.on(line).range(-1, -1))[0],
     ]) {
-      view.push(await read())
       await writeAll()
+      view.push(await read())
     }
   })
   expect(views.map((view) => [view.length, new Set(view).size])).toEqual([

@@ -166,7 +166,7 @@ test('a made-up head of an expired hash fails its commit, and the node goes on',
   await cache.hash('{t}user').set('code', 1)
   await redis(cache, 'hpexpire', '{t}user', '500', 'FIELDS', '1', 'code')
   const raw = cache.keyspace<Uint8Array>('{t}', { codec: 'raw' })
-  const head = (await raw.get('user'))!
+  const head = await raw.get('user')
   await cache.advanceTime('1s')
   const call = cache.transaction((tx) => (tx.set(raw, 'copy', head), tx.on(line).push(1)))
   await expect(call).rejects.toMatchObject(refused('VALUE_INVALID'))

@@ -53,9 +53,11 @@ const abridge = (text: string): string => text.replaceAll(/p{40,}/g, 'p…').sli
 /**
  * False for a command whose hits and misses may differ from those of Redis. Redis looks each stream of an XREAD up twice, counts the keys
  * of SORT's patterns, and counts an SPOP that takes a whole set. A command with bad arguments may fail before or after its lookup.
+ * A key of the wrong type that is named twice counts once in Redis.
  */
 function countsAlike({ words: [name = '', ...args], isGarbled }: Step, reply: string): boolean {
   if (isGarbled || /-(?!WRONGTYPE)[A-Z]{3,} /.test(reply) || name.startsWith('XREAD')) return false
+  if (reply.includes('-WRONGTYPE') && new Set(args).size < args.length) return false
   if (name.startsWith('SORT')) return !args.some((word) => word.includes('*'))
   return name !== 'SPOP' || args.length === 1
 }

@@ -52,6 +52,7 @@ function normalize({ words: [name = ''], way }: SentCommand, reply: string): str
     .replaceAll(/("radix-tree-\w+", ):\d+/g, '$1')
     .replaceAll(/(?<=[",])-0(?![.\d])/g, '0')
     .replaceAll(/(?<=[",]-?)(?=[\d.]{16})\d+\.\d+(?:e[+-]\d+)?/g, (score) => String(Number(score)))
+    .replaceAll(/(?<=[",]-?)(?=\d{22})\d{15,}[1-9]0*\b/g, (score) => String(Number(score)))
   // A map loses its order in a Lua table.
   const isUnordered =
     UNORDERED.test(name) ||

@@ -10,7 +10,7 @@ import {
   QuorateError,
   type Reply,
 } from '@quorate/protocol'
-import { LateRule } from '@quorate/runtime'
+import { isError, LateRule } from '@quorate/runtime'
 import { Bundles, type BundleSender, type ProgramEnd, type ProgramSequence } from '../bundles.ts'
 import {
   type BundledCall,
@@ -172,7 +172,7 @@ export class CallBundler implements BundledCallOwner {
   /** Returns false if the call has had no effect, and must be sent again. */
   #end(call: BundledCall, end: ProgramEnd | undefined): boolean {
     if (end === undefined) return false
-    if (end instanceof Error) return this.#fail(call, end)
+    if (isError(end)) return this.#fail(call, end)
     const reply = replyIn(end)
     if (reply?.type === 'ran') this.#finish(call, end, reply.replies)
     else if (reply?.type === 'failed') this.#finish(call, end, [reply.error])
@@ -213,7 +213,7 @@ export class CallBundler implements BundledCallOwner {
 const unexpectedReply = { code: 'BAD_FRAME', message: 'cannot decode the reply for a collection' } as const
 
 function lackOfRoomIn(end: ProgramEnd, { operation }: BundledCall): Failure | null {
-  if (!(end instanceof Error)) return quotaFailureOf(end.status, operation.keys[0])
+  if (!isError(end)) return quotaFailureOf(end.status, operation.keys[0])
   const isDiskFull = end instanceof QuorateError && end.code === 'DISK_FULL' && end.outcome === 'not-done'
   return isDiskFull ? { code: end.code, message: end.message } : null
 }

@@ -281,7 +281,7 @@ export class ClientModel {
     const { staleWhileRevalidate, staleIfError } = this.#options
     const [hit, old] = step([key], () => {
       if (stored(key)?.value === LOCK && this.#existing(key)) refuse('WRONG_TYPE')
-      if (this.#visible(stored(key))?.collection) refuse('WRONG_TYPE')
+      if (this.#visible(stored(key), [])?.collection) refuse('WRONG_TYPE')
       return [
         this.#cached(key, staleWhileRevalidate),
         staleIfError && this.#cached(key, staleIfError),

@@ -32,7 +32,7 @@ export function collectionModel(key: string, call: CollectionCall, keyspaceTtl?:
   const context = { elements: before, options, ...codecs[codec ?? 'json'] }
   const { result, elements } = methods[type][method](context, ...(args as never[]))
   if (elements === undefined) return result
-  // Of the calls that find nothing to remove, only `clear` ends a load and removes a stale value, as `del` of the key does.
+  // `clear` ends a load and removes a stale value, as `del` of the key does. Other calls that find nothing to remove do not.
   if (elements.length === 0) {
     if (entry || method === 'clear') write(key, undefined)
     return result

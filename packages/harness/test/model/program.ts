@@ -155,7 +155,7 @@ export interface RecordedCall extends Call {
 export const storedKey = (call: Pick<Call, 'inDatabase'>, key: string): string =>
   call.inDatabase === true ? `0/${key}` : key
 
-/** Of the Redis commands, only those of collections have a list of operands. */
+/** A Redis command has a list of operands only if it works on a collection. */
 export const usesCollection = ({ client, operand, on, fn }: Call): boolean =>
   client === 'redis'
     ? Array.isArray(operand)

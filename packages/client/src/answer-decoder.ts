@@ -145,6 +145,9 @@ function versionOf({ result, position }: AppliedAnswer): number {
   return result.type === 'written' || result.type === 'touched' ? result.version : position.version
 }
 
+export const isLockOrCollection = (value: Value): boolean =>
+  value.type === 'bytes' && (hasLockForm(value.bytes) || decodeCollectionHeader(value.bytes) !== null)
+
 /** @throws QuorateError `WRONG_TYPE`, `not-done`, if the answer has the record of a lock or the head of a collection. */
 export function refuseLockOrCollection({ result }: AppliedAnswer): void {
   if (result.type !== 'entry' || result.value.type !== 'bytes') return

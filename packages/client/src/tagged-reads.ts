@@ -17,7 +17,12 @@ import {
   windowOf,
   withoutWindow,
 } from '@quorate/protocol'
-import { AnswerDecoder, refuseLockOrCollection, seenWithoutValue } from './answer-decoder.ts'
+import {
+  AnswerDecoder,
+  isLockOrCollection,
+  refuseLockOrCollection,
+  seenWithoutValue,
+} from './answer-decoder.ts'
 import type { Duration } from './api/duration.ts'
 import {
   checkedFlag,
@@ -32,7 +37,7 @@ import { NO_TAGS, withTags } from './api/tags.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import { type Age, type AppliedAnswer, rawValue } from './calls/outcome.ts'
-import type { KeyState } from './compound/key-handle.ts'
+import { FOR_LOAD, type KeyState } from './compound/key-handle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
 import { outerDependencies } from './fill/recursion-guard.ts'
 import { traceMiss } from './observe/tracing.ts'
@@ -199,11 +204,12 @@ export class TaggedReads {
     const { result } = answer
     if (result.type !== 'lost' || result.value === null || isLargeHead(result.value))
       return this.#decoder.conditional(answer)
+    const hidden = { applied: false, version: result.version, value: undefined } as const
+    if (FOR_LOAD in options && isLockOrCollection(result.value)) return hidden
     if (this.#isVerbatim && (options as ReadOptions<Duration>).tags === undefined)
       return this.#decoder.conditional(answer)
     const tags = this.tagsOf(options as ReadOptions<Duration>)
     const tagged = taggedIn(result.value)
-    const hidden = { applied: false, version: result.version, value: undefined } as const
     if (tagged === null) return tags.length === 0 ? this.#decoder.conditional(answer) : hidden
     return this.#check(tagged, { tags, allowStale: false }, 0, options, deadlineAt).then(
       (freshness) => {

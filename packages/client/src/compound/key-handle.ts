@@ -32,6 +32,13 @@ export interface LeaseTimes {
   readonly leaseUntil: number
 }
 
+/** Marks the write of a loaded value. If it loses against a lock or a collection, its result has no value, which `getOrSet` would return. */
+export const FOR_LOAD: unique symbol = Symbol('quorate.forLoad')
+
+export interface ForLoadOption {
+  readonly [FOR_LOAD]?: true
+}
+
 /** The primitive operations on one key from which `update` and `getOrSet` are built. */
 export interface KeyHandle<V = unknown> {
   read(options: OperationOptions & UnorderedOption): Promise<KeyState<V>>
@@ -39,7 +46,7 @@ export interface KeyHandle<V = unknown> {
   replace(
     seen: Pick<KeyState, 'version'>,
     value: unknown,
-    options: OperationOptions & TtlOption & EvictOption & TagOptions & EntryClassOption,
+    options: OperationOptions & TtlOption & EvictOption & TagOptions & EntryClassOption & ForLoadOption,
   ): Promise<ConditionalResult>
   /** Like `replace`, but also fails if the entry has entered its stale window, which leaves its version as it was. */
   replaceFresh: KeyHandle['replace']

@@ -216,7 +216,6 @@ export class Load<V> implements RunningLoad {
       const isTouched = stored?.applied === false && stored.value === undefined && stored.version > 0
       this.#wakeAfter(fence.afterWrite(isTouched))
       if (stored?.applied === true) return { outcome: 'loaded', value }
-      if (isCollectionSummary(stored?.value)) return null
       if (stored?.value !== undefined) return { outcome: 'not-stored', value: stored.value as V }
       if (stored !== null && fence.mayHaveExpired) this.#deps.waiters.lateLoads.report(this.#deps, 'lease')
     } catch (error) {
@@ -275,7 +274,3 @@ const ignore = (): undefined => undefined
 
 const isAbort = (error: unknown): boolean =>
   error instanceof QuorateError ? error.code === 'ABORTED' : isError(error) && error.name === 'AbortError'
-
-/** A write that loses against a collection gets its summary, which the caller of `getOrSet` would take for a value. */
-const isCollectionSummary = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && 'quorateCollection' in value

@@ -5,7 +5,7 @@ import { nameByStoredKey } from '../api/named-error.ts'
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { ConditionalResult } from '../api/results.ts'
 import { isUncacheable } from '../calls/failures.ts'
-import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
+import { FOR_LOAD, type KeyState, type KeyHandle } from '../compound/key-handle.ts'
 import { FILL_UNCACHEABLE_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
 import type { Codec } from '../values/codec.ts'
@@ -51,6 +51,7 @@ export async function storeValue(
       access.replace(lease, value, {
         ...options,
         [ENTRY_CLASS]: 'loaded',
+        [FOR_LOAD]: true,
         timeout: isSlow ? times.timeoutMs : timeoutMs,
       }),
       metadata.isInvalidated(fence.isValue),

@@ -11,7 +11,7 @@ import { errorOf } from '../calls/failures.ts'
 import { failureOfCollection, isLostReply } from '../calls/program-failures.ts'
 import { unreadableElement } from './element-codec.ts'
 
-function errorOfReply(reply: ErrorReply): QuorateError {
+export function errorOfReply(reply: ErrorReply): QuorateError {
   if (reply.text.startsWith(UNREADABLE_ELEMENT))
     return unreadableElement(reply.text.endsWith('json') ? 'json' : 'text')
   const failure = failureOfCollection(reply)

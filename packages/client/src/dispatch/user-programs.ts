@@ -1,5 +1,5 @@
 // Starts the programs of the application's calls, as `UserOperations` starts its other operations.
-import type { Reply } from '@quorate/protocol'
+import { conflictReply, ErrorReply, type Reply } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
 import { databaseIn } from '../api/in-database.ts'
 import { checkedTimeout, type OperationOptions } from '../api/options.ts'
@@ -8,6 +8,7 @@ import type { Call } from '../calls/call.ts'
 import { aborted } from '../calls/failures.ts'
 import type { ProgramOperation } from '../calls/operation-body.ts'
 import type { CallResult } from '../calls/outcome.ts'
+import { errorOfReply } from '../collections/replies.ts'
 import { commandChannel } from '../observe/channels.ts'
 import { failedEvent } from '../observe/failed-event.ts'
 import { traced } from '../observe/tracing.ts'
@@ -70,15 +71,27 @@ export class UserPrograms {
         ? { failure: aborted(signal), outcome: 'not-done' }
         : await this.#owner.runInternal(operation.body.length, create)
     stopListening?.()
-    if (this.#observers.has(options)) this.#notify(operation, options, end, call?.sent.attempts ?? 0)
+    if (this.#observers.has(options)) this.#notify(operation, options, end, call)
     if ('failure' in end) throw errorIn(databaseIn(options), end.failure, end.outcome)
     return call?.replies ?? []
   }
 
-  #notify({ keys }: ProgramOperation, options: Options, end: CallResult, attempts: number): void {
+  #notify(
+    { keys }: ProgramOperation,
+    options: Options,
+    end: CallResult,
+    call: BundledCall | undefined,
+  ): void {
+    const attempts = call?.sent.attempts ?? 0
     const [op, key] = ['collection', new Uint8Array(keys[0])] as const
     if ('failure' in end)
       return this.#observers.notify(options, failedEvent(op, key, end.failure.code, end.outcome, attempts))
+    const reply = call?.replies[0]
+    // A commit whose condition fails is `ok`, as it is without collections.
+    if (reply instanceof ErrorReply && reply.text !== conflictReply.text) {
+      const { code, outcome } = errorOfReply(reply)
+      return this.#observers.notify(options, failedEvent(op, key, code, outcome, attempts))
+    }
     const { group, answer } = end
     const { position } = answer
     // The replies are views of these bytes, and an observer may change what it gets.

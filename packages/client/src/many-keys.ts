@@ -23,7 +23,7 @@ export async function getMany<V, K extends Key>(
   const values = await runMany(operations, wanted, {
     start: get,
     recover: (error, key) => {
-      if (!(error instanceof QuorateError) || error.code !== 'VALUE_INVALID')
+      if (!(error instanceof QuorateError) || !['VALUE_INVALID', 'WRONG_TYPE'].includes(error.code))
         throw namedError(error, 'getMany', key)
       reportUnreadable(withKey(error, key), 'getMany', key, onUnreadable)
       return undefined

@@ -87,7 +87,14 @@ export class ClientModel {
 
   get = (key: string): unknown => step([key], () => this.#decoded(this.#read(key))?.value)
   has = (key: string): unknown => step([key], () => this.#read(key) !== undefined)
-  getMany = (): unknown => eachKey(this.#call.keys, (key) => this.#decoded(this.#read(key))?.value)
+
+  getMany(): unknown {
+    return eachKey(this.#call.keys, (key) => {
+      const entry = this.#read(key)
+      const isSkipped = entry?.collection && this.#options.codec !== 'raw' && this.#options.onUnreadable
+      return isSkipped ? undefined : this.#decoded(entry)?.value
+    })
+  }
 
   getEntry(key: string): unknown {
     return step([key], () => {

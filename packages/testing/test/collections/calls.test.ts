@@ -313,6 +313,34 @@ test("getOrSet resolves with its loader's value if the key has become a collecti
   expect(await cache.list('key').range(0, -1)).toEqual(['element'])
 })
 
+test("getOrSet resolves with its loader's value if the key has become a lock during the load", async () => {
+  const cache = await open()
+  const load = async () => {
+    await cache.del('key')
+    await cache.lock('key')
+    return 'loaded'
+  }
+  expect(await cache.getOrSet('key', load)).toBe('loaded')
+})
+
+test('getOrSet resolves with a value that was set during the load, even if it looks like a summary', async () => {
+  const cache = await open()
+  const newer = { quorateCollection: 'list', length: 1 }
+  expect(await cache.getOrSet<unknown>('key', () => cache.set('key', newer).then(() => 'loaded'))).toEqual(
+    newer,
+  )
+})
+
+test('getMany fails at a collection, unless onUnreadable skips it', async () => {
+  const cache = await open()
+  await Promise.all([cache.set('plain', 1), cache.list('list').push(1)])
+  const expected = { ...refused('WRONG_TYPE', /onUnreadable/), key: 'list' }
+  await expect(cache.getMany(['list', 'plain'])).rejects.toMatchObject(expected)
+  const skipped: unknown[] = []
+  const found = await cache.getMany(['list', 'plain'], { onUnreadable: (_error, key) => skipped.push(key) })
+  expect([[...found], skipped]).toEqual([[['plain', 1]], ['list']])
+})
+
 test.each([{}, { tags: ['t'] }])(
   'getOrSet with the options %o leaves a collection alone',
   async (options) => {
@@ -358,4 +386,21 @@ test('observers and traces see each call, with the key in its database', async (
   expect(traces).toMatchObject([
     { 'db.operation.name': 'stringSet.add', 'quorate.key': key, 'quorate.outcome': 'ok' },
   ])
+})
+
+test('an observer sees the error of a call that the leader refuses, but no error for a commit that starts over', async () => {
+  const events: OperationEvent[] = []
+  const cache = await open({ observer: (event) => events.push(event) })
+  const [other, line] = [await cache.connect({ observer: () => undefined }), cache.list('k')]
+  await other.set('k', 1)
+  await expect(line.push(1)).rejects.toMatchObject(refused('WRONG_TYPE'))
+  await expect(line.size()).rejects.toMatchObject(refused('WRONG_TYPE'))
+  await expect(cache.transaction((tx) => tx.on(line).push(1))).rejects.toMatchObject(refused('WRONG_TYPE'))
+  expect(events.splice(0)).toMatchObject(upTo(3).map(() => ({ ...refused('WRONG_TYPE'), result: null })))
+  await other.del('k')
+  await cache.transaction(async (tx) => {
+    if ((await tx.on(line).size()) === 0) await other.list('k').push(1)
+    tx.on(line).push(2)
+  })
+  expect(events.map(({ outcome }) => outcome)).toEqual(['ok', 'ok', 'ok', 'ok'])
 })

@@ -181,6 +181,15 @@ export class CommandGenerator {
     return { key: `${this.#keyPrefix}h${this.#below(2)}`, names: this.#expand('name...') }
   }
 
+  /** Whether the command names a key more than once. */
+  repeatsKey(words: readonly string[]): boolean {
+    const isKey = (name: string): boolean => /^[hslzx]\d$/.test(name) || LITERAL_KEY.test(name)
+    const keys = words.filter(
+      (word) => word.startsWith(this.#keyPrefix) && isKey(word.slice(this.#keyPrefix.length)),
+    )
+    return new Set(keys).size < keys.length
+  }
+
   pick<Option>(options: readonly Option[]): Option {
     return options[this.#below(options.length)] as Option
   }

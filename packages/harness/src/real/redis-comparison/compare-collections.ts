@@ -55,9 +55,13 @@ const abridge = (text: string): string => text.replaceAll(/p{40,}/g, 'p…').sli
  * of SORT's patterns, and counts an SPOP that takes a whole set. A command with bad arguments may fail before or after its lookup.
  * A key of the wrong type that is named twice counts once in Redis.
  */
-function countsAlike({ words: [name = '', ...args], isGarbled }: Step, reply: string): boolean {
+function countsAlike(
+  { words: [name = '', ...args], isGarbled }: Step,
+  reply: string,
+  generator: CommandGenerator,
+): boolean {
   if (isGarbled || /-(?!WRONGTYPE)[A-Z]{3,} /.test(reply) || name.startsWith('XREAD')) return false
-  if (reply.includes('-WRONGTYPE') && new Set(args).size < args.length) return false
+  if (reply.includes('-WRONGTYPE') && generator.repeatsKey(args)) return false
   if (name.startsWith('SORT')) return !args.some((word) => word.includes('*'))
   return name !== 'SPOP' || args.length === 1
 }
@@ -128,7 +132,7 @@ export async function compareCollections(
       return lines.map(abridge).join('\n  ')
     }
     const [expected, actual] = await Promise.all([ofRedis(), ofQuorate()])
-    if (expected !== actual && steps.every((step) => countsAlike(step, actuals.get(step) ?? ''))) {
+    if (expected !== actual && steps.every((step) => countsAlike(step, actuals.get(step) ?? '', generator))) {
       const commands = steps.map(({ way, words }) => `${way}: ${JSON.stringify(words)}`)
       return [`the pipeline from step ${sent}`, ...commands, `Redis:   ${expected}`, `Quorate: ${actual}`]
         .map(abridge)

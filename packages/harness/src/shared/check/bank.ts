@@ -1,5 +1,5 @@
 // Judges one bank of the workload `bank`: every run of a function sees a state that whole payments can leave, and each payment is applied
-// as often as its caller was told.
+// as often as its call returned.
 //
 // A payment appends a line to the bank's ledger, which is a list, in the same commit. A payment without collections appends it to the
 // slips of its paying account instead, which are a plain value. So the lines show how often each payment was applied, and they determine
@@ -25,7 +25,7 @@ export interface Payment {
   readonly id: number
   readonly from: string
   readonly to: string
-  /** The amount that the caller was told, or 0 if it was told that nothing was done. It stays `unknown` if the caller crashes. */
+  /** The amount that the call returned, or 0 if its outcome was `not-done`. It stays `unknown` if the caller crashes. */
   paid: number | 'unknown'
 }
 
@@ -110,9 +110,7 @@ export class BankChecker {
       const amount = lines[0]?.[1] ?? 0
       if (lines.length > 1) this.report(`payment ${id} was applied ${lines.length} times`)
       else if (paid !== 'unknown' && paid !== amount)
-        this.report(
-          `payment ${id} shows ${amount || 'nothing'}, but its caller was told ${paid || 'nothing'}`,
-        )
+        this.report(`payment ${id} shows ${amount || 'nothing'}, but its call returned ${paid || 'nothing'}`)
     }
   }
 

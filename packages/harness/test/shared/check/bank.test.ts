@@ -50,17 +50,17 @@ it('one joint account may be overdrawn, but not both together', () => {
   expect(viewFindings({ x: -3, y: 2 })).toEqual([expect.stringContaining('write skew')])
 })
 
-it('a payment is applied as its caller was told, and at most once if its outcome is unknown', () => {
+it('a payment is applied as its call returned, and at most once if its outcome is unknown', () => {
   expect(ledgerFindings(5, [5], 5)).toEqual([])
   expect(ledgerFindings(5, [], 5, [5])).toEqual([])
   expect(ledgerFindings(0, [], 0)).toEqual([])
   expect(ledgerFindings('unknown', [], 0)).toEqual([])
   expect(ledgerFindings('unknown', [5], 5)).toEqual([])
   expect(ledgerFindings(5, [], 0)).toEqual([
-    expect.stringContaining('shows nothing, but its caller was told 5'),
+    expect.stringContaining('shows nothing, but its call returned 5'),
   ])
   expect(ledgerFindings(0, [5], 5)).toEqual([
-    expect.stringContaining('shows 5, but its caller was told nothing'),
+    expect.stringContaining('shows 5, but its call returned nothing'),
   ])
   for (const paid of [5, 'unknown'] as const)
     expect(ledgerFindings(paid, [5, 5], 10)).toEqual([expect.stringContaining('applied 2 times')])

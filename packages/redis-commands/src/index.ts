@@ -35,7 +35,7 @@ export {
   programLimitError,
 } from './limit-errors.ts'
 export type { LaneOutcome, LaneResult, LaneSharing, BodyAt } from './program/lane.ts'
-export { ProgramRunner } from './program/runner.ts'
+export { ProgramRunner, type ReadLane } from './program/runner.ts'
 export * from './reply-size.ts'
 export { declaresNoWrites, evalCommands, type EvalSpec, parseKeyCount, type Script } from './scripts/eval.ts'
 export { ScriptLru, shaOf } from './scripts/script-lru.ts'

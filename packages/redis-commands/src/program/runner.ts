@@ -16,6 +16,12 @@ import { ProgramLane, type LaneOutcome, type LaneSharing, type BodyAt } from './
 /** The size of the script cache (32 MiB). An evicted script costs its next caller one extra round trip. */
 const SCRIPTS_BYTES_MAX = 33_554_432
 
+/** Lets read-only programs with one host share a draft, so that they look each row up once. */
+export interface ReadLane {
+  /** Set by the runner. Invariant: no further program runs in the lane unless this one was complete. */
+  last: ProgramExecution | null
+}
+
 /** All ways to run a program yield after about every 5 ms of work, and while they wait for rows. To abandon a run, call the generator's `return`. */
 export class ProgramRunner {
   readonly #deps: { readonly engine: LuaEngine; readonly scripts: ScriptLru }
@@ -26,11 +32,12 @@ export class ProgramRunner {
   }
 
   /** Runs a program at a leader. It never throws, because no body and no stored value may stop a node. */
-  *run(body: Uint8Array, host: ProgramHost): Generator<void, ProgramOutcome> {
+  *run(body: Uint8Array, host: ProgramHost, lane?: ReadLane): Generator<void, ProgramOutcome> {
     const bodyWork = body.length / BODY_BYTES_PER_WORK
     let execution: ProgramExecution | undefined
     try {
-      execution = new ProgramExecution(this.#deps, decodeProgram(body), host, 'leader')
+      execution = new ProgramExecution(this.#deps, decodeProgram(body), host, 'leader', lane?.last)
+      if (lane !== undefined) lane.last = execution
       const {
         reply,
         effects,

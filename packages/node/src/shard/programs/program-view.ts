@@ -109,6 +109,7 @@ export class ProgramView implements ProgramHost {
   /** The entries that the run has found or created. */
   #entryCount = 0
   #readBytes = 0
+  #draws: number[]
   #drawn = 0
 
   /**
@@ -122,7 +123,8 @@ export class ProgramView implements ProgramHost {
     draws: number[],
   ) {
     this.#caller = caller
-    this.random = () => (draws[this.#drawn++] ??= settings.random())
+    this.#draws = draws
+    this.random = () => (this.#draws[this.#drawn++] ??= settings.random())
     this.pageBytes = settings.pageBytes
     this.rowBytes = settings.rowBytes ?? limits.valueBytes
     this.collectionBytesMax = settings.collectionBytesMax
@@ -140,6 +142,13 @@ export class ProgramView implements ProgramHost {
 
   get listsKeys(): boolean {
     return this.#rows.listsKeys === true
+  }
+
+  /** Gives the next program of a read-only lane its own random numbers and limits. */
+  beginProgram(draws: number[]): void {
+    assert(this.isReadOnly && this.exceeded === null, 'this view cannot serve another program')
+    this.#draws = draws
+    this.#drawn = this.#entryCount = this.#readBytes = 0
   }
 
   read(key: Uint8Array, name: string = keyName(key), touches = true): ProgramEntry | null {

@@ -1,5 +1,5 @@
 // Evaluates a read-only program in place of a read's keys. Each run sees one applied state, so the program starts over after a fetch.
-import { NO_LOOKUPS, type ProgramOutcome, mainThreadBudget } from '@quorate/redis-commands'
+import { type ProgramOutcome, mainThreadBudget, type ReadLane } from '@quorate/redis-commands'
 import { isCollectionKey, limits, programLimits, type ProgramResult } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import { isExpired, isServed, keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'
@@ -37,6 +37,11 @@ interface FinishedRun {
   readonly work: number
   readonly blocks: boolean
   readonly isComplete: boolean
+}
+
+/** Neighbouring programs of a bundle that have the same slot (docs/internals/programs.md, "Lanes"). */
+interface Lane extends ReadLane {
+  readonly view: ProgramView
 }
 
 /** `outcome` is null if the program has yielded. */
@@ -104,7 +109,9 @@ export class ReadOnlyProgram {
     const source = { rows: this.#rows, now: this.#now, pending: null, settings: this.#deps.settings() }
     const { bundle } = this.#request
     const { views, result, work, blocks } =
-      bundle === undefined ? this.#runOne(this.#request, source) : this.#runBundle(bundle, source)
+      bundle === undefined
+        ? this.#runOne(this.#request, this.#laneFor(this.#request, source, null))
+        : this.#runBundle(bundle, source)
     this.#work += work
     const guessed = views.flatMap((view) => view.guessed)
     const mayFetch =
@@ -116,17 +123,25 @@ export class ReadOnlyProgram {
     return work
   }
 
-  #runOne(program: ClientProgram, source: ViewSource): FinishedRun {
-    let draws = this.#draws.get(program)
-    if (draws === undefined) this.#draws.set(program, (draws = []))
-    const view = new ProgramView(source, program.slot, program.caller, draws)
-    const run: Iterator<void, ProgramOutcome> = this.#deps.executor.runner.run(program.body, view)
+  /** Returns the `previous` lane if the program can continue it, and otherwise a new one. */
+  #laneFor(program: ClientProgram, source: ViewSource, previous: Lane | null): Lane {
+    const draws = this.#draws.getOrInsert(program, [])
+    if (previous?.view.slot !== program.slot)
+      return { view: new ProgramView(source, program.slot, program.caller, draws), last: null }
+    previous.view.beginProgram(draws)
+    return previous
+  }
+
+  #runOne(program: ClientProgram, lane: Lane): FinishedRun {
+    const { view } = lane
+    const run: Iterator<void, ProgramOutcome> = this.#deps.executor.runner.run(program.body, view, lane)
     const step = timedStep(run, program.stopwatch)
     // The state could change during a yield, so the port has to send a long program in another way.
     if (step.done !== true) run.return?.()
     const outcome = step.done === true ? step.value : null
     const result = resultOf(view, outcome)
-    if (result.status === 'replied') view.lookups = outcome?.lookups ?? NO_LOOKUPS
+    // The outcome's lookups include those of the lane's earlier programs.
+    if (result.status === 'replied') view.lookups = outcome?.lookups ?? view.lookups
     const { work = mainThreadBudget.readWork, blocks = false, isComplete = false } = outcome ?? {}
     return { views: [view], result, work, blocks, isComplete: isComplete && result.status === 'replied' }
   }
@@ -135,13 +150,17 @@ export class ReadOnlyProgram {
     const results = new BundleProgress(bundle, this.#state)
     const views: ProgramView[] = []
     let work = 0
+    let previous: Lane | null = null
     for (let one = results.next(); one !== null; one = work < SLICE_WORK ? results.next() : null) {
-      const run = this.#runOne(one, source)
+      const lane = this.#laneFor(one, source, previous)
+      if (lane !== previous) views.push(lane.view)
+      const { lookups } = lane.view
+      const run = this.#runOne(one, lane)
       // This reply is not stored, so it may be as long as that of a single program. A result that is left out costs a second run.
       const fits = results.hasRoomFor(run.result.reply.length, programLimits.replyBytes)
       results.add(fits ? run.result : null, fits && run.isComplete)
-      if (!fits) for (const view of run.views) view.lookups = NO_LOOKUPS
-      views.push(...run.views)
+      if (!fits) lane.view.lookups = lookups
+      previous = fits && run.isComplete ? lane : null
       work += run.work
     }
     const result = { type: 'program', status: 'replied', reply: results.encode() } as const

@@ -1,11 +1,19 @@
-// Lanes of real Redis commands in a batch, against a real state machine (docs/internals/programs.md, "Lanes").
-import { decodeProgramReply, encodeProgram, ErrorReply, slotOf } from '@quorate/protocol'
+// Lanes of real Redis commands in a batch and in a read-only bundle, against a real state machine (docs/internals/programs.md, "Lanes").
+import {
+  decodeBundleReply,
+  decodeProgramReply,
+  encodeProgram,
+  ErrorReply,
+  programLimits,
+  slotOf,
+} from '@quorate/protocol'
 import { ProgramRunner, storedKey } from '@quorate/redis-commands'
 import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Draft } from '../../../../redis-commands/src/draft.ts'
 import { EditedValue } from '../../../../redis-commands/src/formats/edited-value.ts'
 import { WorkStopwatch } from '../../../src/base/stopwatch.ts'
+import { ReadOnlyProgram } from '../../../src/shard/programs/read-only-program.ts'
 import { BatchShard } from '../../support/batch-shard.ts'
 
 const runner = new ProgramRunner()
@@ -337,4 +345,76 @@ it("the time of a lane is divided by its programs' work", () => {
   expect(charged).toEqual([1_000])
   expect(stopwatches[0].us + stopwatches[1].us).toBeCloseTo(1_000)
   expect(stopwatches[1].us).toBeGreaterThan(900)
+})
+
+/** Runs a read-only bundle, or one program, and returns its results, its counted lookups and the keys that it has used. */
+function readFrom({ state }: BatchShard, given) {
+  const programOf = ({ key, program, ...rest }) => ({
+    ...rest,
+    slot: slotOf(Buffer.from(key)),
+    body: program,
+  })
+  const bundle = Array.isArray(given) ? given.map(programOf) : undefined
+  const request = { ...programOf([given].flat()[0]), bundle, usedKeys: [], blockedUntil: null }
+  const executor = { runner, scheduleRead: (_, { run }) => run() }
+  const deps = { replica: { condition: 'live', isLeader: true, state }, executor, settings: () => settings }
+  using count = vi.spyOn(Object.getPrototypeOf(state.programRows()), 'count')
+  let result
+  new ReadOnlyProgram(deps, request, 1, { answers: ([answer]) => ({ result } = answer) }).start()
+  const sumOf = (name: string): number => count.mock.calls.reduce((sum, [lookups]) => sum + lookups[name], 0)
+  return {
+    results: bundle ? decodeBundleReply(result.reply).map((one) => one && textOf(one)) : [textOf(result)],
+    lookups: [sumOf('hits'), sumOf('misses')],
+    keys: request.usedKeys.map(String),
+    lanes: count.mock.calls.length,
+  }
+}
+
+it('read-only lanes give the replies, count the lookups and use the keys of their programs run singly', async () => {
+  let shared = 0
+  const reads = fc.constantFrom(...READ_ALL.split('; '), 'get @secret', 'exists @s @h @h', 'get {u}n')
+  const property = fc.property(
+    programs,
+    programs,
+    fc.array(fc.option(reads), { minLength: 80, maxLength: 80 }),
+    (writes, given, texts) => {
+      const shard = newShard()
+      for (const { text } of writes) shard.run([part(text)])
+      // Some programs keep their writes, which a read-only run refuses.
+      const parts = given.map(({ text, isElsewhere, ...body }, at) =>
+        isElsewhere ? { ...part('get {u}n', body), key: '{u}' } : part(texts[at] ?? text, body),
+      )
+      const { results, lookups, keys, lanes } = readFrom(shard, parts)
+      const reached = parts.slice(0, results.length)
+      const singles = reached.filter(({ isSkipped }) => !isSkipped).map((one) => readFrom(shard, one))
+      expect(results.filter((_, at) => !reached[at].isSkipped)).toEqual(singles.flatMap((one) => one.results))
+      expect(lookups).toEqual([0, 1].map((at) => singles.reduce((sum, one) => sum + one.lookups[at], 0)))
+      expect(new Set(keys)).toEqual(new Set(singles.flatMap((one) => one.keys)))
+      shared += singles.length - lanes
+    },
+  )
+  await fc.assert(property, { numRuns: 40 })
+  expect(shared).toBeGreaterThan(100)
+})
+
+it('what the earlier programs of a read-only lane have read does not count against the limits of a later one', () => {
+  const shard = newShard()
+  const names = Array.from({ length: 2 + programLimits.readBytes / 2 ** 19 }, (_, at) => `@large${at}`)
+  for (const name of names) shard.run([part(`setrange ${name} ${2 ** 19 - 1} x`)])
+  const { results, lanes } = readFrom(
+    shard,
+    names.map((name) => part(`exists ${name}`)),
+  )
+  expect([results, lanes]).toEqual([names.map(() => [1]), 1])
+})
+
+it('a read whose reply does not fit its bundle counts no lookup, and the earlier ones of its lane keep theirs', () => {
+  const shard = newShard()
+  shard.run([part('setrange @s 199999 x'), part('setrange @large 999999 x')])
+  const large = `mget ${'@large '.repeat(Math.floor(programLimits.replyBytes / 1_000_000))}@missing`
+  const { results, lookups } = readFrom(shard, [part('get @s'), part(large)])
+  expect([results.map((one) => one?.length ?? null), lookups]).toEqual([
+    [1, null],
+    [1, 0],
+  ])
 })

@@ -326,9 +326,7 @@ test("getOrSet resolves with its loader's value if the key has become a lock dur
 test('getOrSet resolves with a value that was set during the load, even if it looks like a summary', async () => {
   const cache = await open()
   const newer = { quorateCollection: 'list', length: 1 }
-  expect(await cache.getOrSet<unknown>('key', () => cache.set('key', newer).then(() => 'loaded'))).toEqual(
-    newer,
-  )
+  expect(await cache.getOrSet('key', () => cache.set('key', newer).then(() => 'loaded'))).toEqual(newer)
 })
 
 test('getMany fails at a collection, unless onUnreadable skips it', async () => {

@@ -117,6 +117,8 @@ const MAY_SORT_SET = /^(?:SORT\S* (?:MIXED|TEXT) BY|(?:RENAME|RENAMENX|COPY) (?:
 /** The keys and the patterns of SORT that the templates spell out. */
 const LITERAL_KEY = /^(?:TEXT|MIXED|LEX|IDS|SMALL|SORTED|[WH][\d*].*)$/
 
+const isKey = (name: string): boolean => /^[hslzx]\d$/.test(name) || LITERAL_KEY.test(name)
+
 export interface GeneratedCommand {
   readonly words: readonly string[]
   /** If true, any argument may be in the place of a key. */
@@ -183,7 +185,6 @@ export class CommandGenerator {
 
   /** Whether the command names a key more than once. */
   repeatsKey(words: readonly string[]): boolean {
-    const isKey = (name: string): boolean => /^[hslzx]\d$/.test(name) || LITERAL_KEY.test(name)
     const keys = words.filter(
       (word) => word.startsWith(this.#keyPrefix) && isKey(word.slice(this.#keyPrefix.length)),
     )

@@ -349,11 +349,7 @@ it("the time of a lane is divided by its programs' work", () => {
 
 /** Runs a read-only bundle, or one program, and returns its results, its counted lookups and the keys that it has used. */
 function readFrom({ state }: BatchShard, given) {
-  const programOf = ({ key, program, ...rest }) => ({
-    ...rest,
-    slot: slotOf(Buffer.from(key)),
-    body: program,
-  })
+  const programOf = (one) => ({ ...one, slot: slotOf(Buffer.from(one.key)), body: one.program })
   const bundle = Array.isArray(given) ? given.map(programOf) : undefined
   const request = { ...programOf([given].flat()[0]), bundle, usedKeys: [], blockedUntil: null }
   const executor = { runner, scheduleRead: (_, { run }) => run() }

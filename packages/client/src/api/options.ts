@@ -140,9 +140,9 @@ export interface TagOptions {
 /** What `getMany`, `scan` and `watch` do with an entry that they cannot decode. */
 export interface UnreadableOption {
   /**
-   * Called for each value that the codec cannot read (`VALUE_INVALID`), and for each key that is not UTF-8 (`KEY_INVALID`; the key is
-   * passed as bytes). The entry or change is then skipped. Default: the call fails with that error, except that a prefix watch skips an
-   * unreadable `current` entry and emits the client's `error` event.
+   * Called for each value that the codec cannot read (`VALUE_INVALID`), for each key that is not UTF-8 (`KEY_INVALID`; the key is
+   * passed as bytes), and in `getMany` for each collection (`WRONG_TYPE`). The entry or change is then skipped. Default: the call fails
+   * with that error, except that a prefix watch skips an unreadable `current` entry and emits the client's `error` event.
    */
   readonly onUnreadable?: ((error: QuorateError, key: Key) => void) | undefined
 }

@@ -32,7 +32,7 @@ export interface LeaseTimes {
   readonly leaseUntil: number
 }
 
-/** Marks the write of a loaded value. If it loses against a lock or a collection, its result has no value, which `getOrSet` would return. */
+/** Marks the write of a loaded value. If it loses against a lock or a collection, its result omits that entry, because `getOrSet` would return it as a value. */
 export const FOR_LOAD: unique symbol = Symbol('quorate.forLoad')
 
 export interface ForLoadOption {

@@ -86,9 +86,9 @@ export class UserPrograms {
     const [op, key] = ['collection', new Uint8Array(keys[0])] as const
     if ('failure' in end)
       return this.#observers.notify(options, failedEvent(op, key, end.failure.code, end.outcome, attempts))
-    const reply = call?.replies[0]
+    const reply = call?.replies.find((one) => one instanceof ErrorReply)
     // A commit whose condition fails is `ok`, as it is without collections.
-    if (reply instanceof ErrorReply && reply.text !== conflictReply.text) {
+    if (reply !== undefined && reply.text !== conflictReply.text) {
       const { code, outcome } = errorOfReply(reply)
       return this.#observers.notify(options, failedEvent(op, key, code, outcome, attempts))
     }

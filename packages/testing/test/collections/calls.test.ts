@@ -394,7 +394,8 @@ test('an observer sees the error of a call that the leader refuses, but no error
   await expect(line.push(1)).rejects.toMatchObject(refused('WRONG_TYPE'))
   await expect(line.size()).rejects.toMatchObject(refused('WRONG_TYPE'))
   await expect(cache.transaction((tx) => tx.on(line).push(1))).rejects.toMatchObject(refused('WRONG_TYPE'))
-  expect(events.splice(0)).toMatchObject(upTo(3).map(() => ({ ...refused('WRONG_TYPE'), result: null })))
+  await expect(cache.transaction((tx) => tx.on(line).size())).rejects.toMatchObject(refused('WRONG_TYPE'))
+  expect(events.splice(0)).toMatchObject(upTo(4).map(() => ({ ...refused('WRONG_TYPE'), result: null })))
   await other.del('k')
   await cache.transaction(async (tx) => {
     if ((await tx.on(line).size()) === 0) await other.list('k').push(1)

@@ -171,6 +171,7 @@ export class Draft {
   beginProgram(): void {
     this.#program += 1
     this.accesses = 0
+    this.hasRunScript = false
   }
 
   beginCommand(touches: boolean, isInScript: boolean): void {

@@ -5,7 +5,7 @@
 //
 // Pages stay bytes, so each XADD or push to a collection with pages copies a leaf and the pages above it. Mutable page objects would save
 // the leader little CPU time, need a second tree with its own undo, merges and memory limits, and slow down HSET on small hashes. Keeping
-// decoded heads across programs gains nothing for a queue, and slows down HSET too.
+// decoded heads across drafts gains nothing for a queue, and slows down HSET too.
 import {
   bufferOf,
   COLLECTION_HEADER_BYTES,

@@ -130,8 +130,8 @@ export class ProgramExecution {
 
   /** True if another program may continue the draft, and would run as it does after this one's commit. */
   get mayShareDraft(): boolean {
-    const { bytes, messages, hasNewLock, hasFlushed } = this.#draft
-    return bytes <= SHARED_BYTES_MAX && messages.length === 0 && !hasNewLock && !hasFlushed
+    const { bytes, messages, hasReceivers, hasNewLock, hasFlushed } = this.#draft
+    return bytes <= SHARED_BYTES_MAX && messages.length === 0 && !hasReceivers && !hasNewLock && !hasFlushed
   }
 
   *run(): Generator<void, ProgramOutcome<ProgramReply>> {

@@ -18,7 +18,7 @@ const SCRIPTS_BYTES_MAX = 33_554_432
 
 /** Lets read-only programs with one host share a draft, so that they look each row up once. */
 export interface ReadLane {
-  /** Set by the runner. Invariant: no further program runs in the lane unless this one was complete. */
+  /** Set by the runner. Invariant: another program follows only if the last one was complete and `mayShareDraft`. */
   last: ProgramExecution | null
 }
 

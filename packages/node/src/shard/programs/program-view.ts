@@ -102,7 +102,7 @@ export class ProgramView implements ProgramHost {
   lookups: Lookups = NO_LOOKUPS
   /** The names in `entries` whose reads have protected nothing from eviction. */
   #untouched: Set<string> | null = null
-  readonly #caller: ProgramCaller
+  #caller: ProgramCaller
   readonly #rows: ViewSource['rows']
   readonly #limits: Pick<LargeProgramLimits, 'keys' | 'readBytes'>
   readonly #pending: PendingEntries | null
@@ -144,9 +144,10 @@ export class ProgramView implements ProgramHost {
     return this.#rows.listsKeys === true
   }
 
-  /** Gives the next program of a read-only lane its own random numbers and limits. */
-  beginProgram(draws: number[]): void {
+  /** Gives the next program of a read-only lane its own caller, random numbers and limits. */
+  beginProgram(caller: ProgramCaller, draws: number[]): void {
     assert(this.isReadOnly && this.exceeded === null, 'this view cannot serve another program')
+    this.#caller = caller
     this.#draws = draws
     this.#drawn = this.#entryCount = this.#readBytes = 0
   }

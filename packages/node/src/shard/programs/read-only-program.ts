@@ -128,7 +128,7 @@ export class ReadOnlyProgram {
     const draws = this.#draws.getOrInsert(program, [])
     if (previous?.view.slot !== program.slot)
       return { view: new ProgramView(source, program.slot, program.caller, draws), last: null }
-    previous.view.beginProgram(draws)
+    previous.view.beginProgram(program.caller, draws)
     return previous
   }
 
@@ -160,7 +160,8 @@ export class ReadOnlyProgram {
       const fits = results.hasRoomFor(run.result.reply.length, programLimits.replyBytes)
       results.add(fits ? run.result : null, fits && run.isComplete)
       if (!fits) lane.view.lookups = lookups
-      previous = fits && run.isComplete ? lane : null
+      // A read-only program may publish, and the next one would return its message too.
+      previous = fits && run.isComplete && lane.last?.mayShareDraft === true ? lane : null
       work += run.work
     }
     const result = { type: 'program', status: 'replied', reply: results.encode() } as const

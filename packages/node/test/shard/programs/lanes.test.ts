@@ -368,7 +368,13 @@ function readFrom({ state }: BatchShard, given) {
 
 it('read-only lanes give the replies, count the lookups and use the keys of their programs run singly', async () => {
   let shared = 0
-  const reads = fc.constantFrom(...READ_ALL.split('; '), 'get @secret', 'exists @s @h @h', 'get {u}n')
+  const reads = fc.constantFrom(
+    ...READ_ALL.split('; '),
+    'get @secret',
+    'exists @s @h @h',
+    'get {u}n',
+    'publish c m',
+  )
   const property = fc.property(
     programs,
     programs,

@@ -14,6 +14,7 @@ export function transactionModel(call: Call, around: Surroundings, carryOut: Car
   const refusedAt = calls.findIndex(isRefused)
   const made = refusedAt === -1 ? calls : calls.slice(0, refusedAt)
   const readKeys = made.filter(isReadInTransaction).map(({ key }) => key)
+  const fetchedKeys = made.filter(fetches).map(({ key }) => key)
   // A `set` after a `touch` must find out whether the key had an entry. No other change without a read conflicts with anybody.
   const touchedKeys = made.filter(({ op }) => op === 'touch').map(({ key }) => key)
   const mayConflict = around.hasRival([...readKeys, ...touchedKeys])
@@ -29,7 +30,7 @@ export function transactionModel(call: Call, around: Surroundings, carryOut: Car
   for (;;) {
     emit('entered')
     if (calls.length > 0 && call.keyspace?.tags) refuse('ARGUMENT_INVALID')
-    const seen = mayConflict && either() ? undefined : step(readKeys, () => dryRun(run))
+    const seen = mayConflict && either() ? undefined : step(fetchedKeys, () => dryRun(run))
     if (seen !== undefined && refusedAt !== -1) refuse('ARGUMENT_INVALID')
     emit('left', seen?.result ?? 'CONFLICT')
     if (seen === undefined) continue
@@ -40,6 +41,15 @@ export function transactionModel(call: Call, around: Surroundings, carryOut: Car
 }
 
 const changesCollection = ({ on }: TransactionCall): boolean => on !== undefined && !isCollectionRead(on)
+
+/** A read of what the function has written sends no request, so it waits for no earlier call. An entry needs the stored version. */
+function fetches(call: TransactionCall, index: number, calls: readonly TransactionCall[]): boolean {
+  const write = calls
+    .slice(0, index)
+    .findLast(({ key, op }) => key === call.key && (op === 'set' || op === 'del'))
+  const isBuffered = call.op === 'get' ? write !== undefined : call.op === 'getEntry' && write?.op === 'del'
+  return isReadInTransaction(call) && !isBuffered
+}
 
 /** The change of a collection is made only at the commit, where it can fail, and so is each later call on its key. */
 const isDeferred = ({ key }: TransactionCall, index: number, calls: readonly TransactionCall[]): boolean =>

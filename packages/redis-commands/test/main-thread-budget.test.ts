@@ -113,3 +113,17 @@ it('a read-only script that has run for long leaves the main thread at a large c
   })
   expect(exceededLimit(transaction)).toBe('read_only_work')
 })
+
+it("an earlier script of a read-only lane does not lower a transaction's budget", () => {
+  const host = new MemoryHost()
+  host.run([['hset', '{a}h', ...numbers(20_000)]])
+  host.run([['hset', '{a}h', ...numbers(40_000).slice(20_000)]])
+  host.isReadOnly = true
+  const script = ['eval', 'return 1', '0']
+  const reads = [1, 2].map(() => ['hmget', '{a}h', ...numbers(12_000)])
+  const run = (commands) => host.run(commands, { hasMainThreadBudget: true, isTransaction: true })
+  expect(exceededLimit(run([script, ...reads]))).toBe('read_only_work')
+  host.lane = { last: null }
+  run([script])
+  expect(exceededLimit(run(reads))).toBeNull()
+})

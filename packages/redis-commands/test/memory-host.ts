@@ -43,6 +43,8 @@ export class MemoryHost implements ProgramHost {
   now = 1_000_000
   database = 0
   isReadOnly = false
+  /** If set, the programs share a draft. */
+  lane: { last: null } | undefined
   collectionBytesMax = Infinity
   pageBytes = 2_048
   rowBytes = 1_048_576
@@ -96,7 +98,7 @@ export class MemoryHost implements ProgramHost {
 
   /** Runs a body, and applies its effects. */
   runBytes(body: Uint8Array) {
-    const run = runner.run(body, this)
+    const run = runner.run(body, this, this.lane)
     let [step, yields] = [run.next(), 0]
     for (; step.done !== true; step = run.next()) yields += 1
     this.apply(step.value.effects)

@@ -97,6 +97,7 @@ export class CallBundler implements BundledCallOwner {
     this.#deps.calls.fail(carrier, callAborted)
   }
 
+  /** Sending some reads earlier would let client and leader work at the same time, but a burst of reads would then need two read rounds. */
   readonly #flush = (): void => {
     const { calls: dispatcher, topology } = this.#deps
     const { now } = dispatcher

@@ -67,16 +67,18 @@ export async function* scanEntries<Item>({
   let wanted = entriesMax
   // Pages grow with the omitted entries, or a scan with a small limit would need a request for each of them.
   let omittedSoFar = 0
-  const fetchNext = (): Promise<FetchedPage> | null => {
-    if (progress.position === null || wanted <= 0 || isPastEnd(progress.position.after)) return null
+  const fetchNext = (isFirst = false): Promise<FetchedPage> | null => {
+    if (progress.position === null || wanted <= 0) return null
     const { slot, after } = progress.position
+    // An empty range sends its first request too, so that it fails like any scan, for example after `close`.
+    if (!isFirst && isPastEnd(after)) return null
     const limit = Math.min(wanted + omittedSoFar, limits.scanEntries)
     const sectionFor = (group: number): ScanSection => {
       return { group, slots: progress.of(group, topology), after, prefix, limit }
     }
     return fetchPage({ prefix, slot, sectionFor })
   }
-  let fetching = fetchNext()
+  let fetching = fetchNext(true)
   while (fetching !== null) {
     const { page, section, t, omitted = 0 } = await fetching
     omittedSoFar += omitted

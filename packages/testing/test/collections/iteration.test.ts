@@ -91,6 +91,15 @@ test('scan yields the keys between after and before, in their order', async () =
   expect(await values(cache.scan(Buffer.from('{ada}'), { after: Buffer.from('{ada}2') }))).toEqual([3, 4])
 })
 
+test('a scan of an empty range fails if it is aborted, or its client is closed', async () => {
+  const cache = await open()
+  const scan = (options = {}) =>
+    Array.fromAsync(cache.scan('{k}', { after: '{k}x', before: '{k}x', ...options }))
+  await expect(scan({ signal: AbortSignal.abort() })).rejects.toMatchObject(refused('ABORTED'))
+  await cache.close()
+  await expect(scan()).rejects.toMatchObject(refused('CLOSED'))
+})
+
 test('scan refuses a bound that it cannot obey, and reverse', async () => {
   const cache = await open()
   const refusal = (hint: RegExp) => expect.objectContaining(refused('ARGUMENT_INVALID', hint))

@@ -14,23 +14,38 @@ export function transactionModel(call: Call, around: Surroundings, carryOut: Car
   const refusedAt = calls.findIndex(isRefused)
   const made = refusedAt === -1 ? calls : calls.slice(0, refusedAt)
   const readKeys = made.filter(isReadInTransaction).map(({ key }) => key)
-  const fetchedKeys = made.filter(fetches).map(({ key }) => key)
   // A `set` after a `touch` must find out whether the key had an entry. No other change without a read conflicts with anybody.
   const touchedKeys = made.filter(({ op }) => op === 'touch').map(({ key }) => key)
   const mayConflict = around.hasRival([...readKeys, ...touchedKeys])
   const deferred = made.filter(isDeferred)
-  const run = (): unknown[] =>
+  const run = (count: number = made.length): unknown[] =>
     made
+      .slice(0, count)
       .filter((...given) => !isDeferred(...given))
       .flatMap((one) => [carryOut(one)].filter(() => isReadInTransaction(one)))
   const commit = (seen: unknown[]): void => {
     if (JSON.stringify(run()) !== JSON.stringify(seen)) wait()
     for (const one of deferred) carryOut(one)
   }
+  // A function ends at a read that fails, so it does not wait for the earlier calls on the keys of its later reads.
+  const read = (): { result: unknown[]; hasWritten: boolean } => {
+    const failsAt = made.findIndex(
+      (...given) => fetches(...given) && given[1] < made.findLastIndex(fetches) && either(),
+    )
+    const count = failsAt === -1 ? made.length : failsAt + 1
+    const keys = made
+      .slice(0, count)
+      .filter(fetches)
+      .map(({ key }) => key)
+    return step(keys, () => {
+      const seen = dryRun(() => run(count))
+      return failsAt === -1 ? seen : wait()
+    })
+  }
   for (;;) {
     emit('entered')
     if (calls.length > 0 && call.keyspace?.tags) refuse('ARGUMENT_INVALID')
-    const seen = mayConflict && either() ? undefined : step(fetchedKeys, () => dryRun(run))
+    const seen = mayConflict && either() ? undefined : read()
     if (seen !== undefined && refusedAt !== -1) refuse('ARGUMENT_INVALID')
     emit('left', seen?.result ?? 'CONFLICT')
     if (seen === undefined) continue

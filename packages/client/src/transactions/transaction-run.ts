@@ -49,7 +49,7 @@ interface UsedKey {
   readonly key: Uint8Array
   read: TransactionRead | null
   write: BufferedWrite | null
-  /** Null until the key's collection is changed. Then it is the run's `#commands`, which also gets any later `del` or `touch`. */
+  /** The changes of the key's collection, and any later `del` or `touch`. They apply after `write`. Null if there are none. */
   commands: ProgramCommand[] | null
   /** An `incr` that waits for the stored entry, and the later calls on the key, in their order. Otherwise empty. */
   readonly waiting: ((stored: StoredEntry) => void)[]
@@ -75,8 +75,6 @@ export class TransactionRun {
   readonly #keys: TransactionKeys
   readonly #reads: ReadSet
   readonly #used = new KeyMap<string, UsedKey>()
-  /** The changes of collections. They apply after all other writes, in the function's order, so the first one that fails gives the error. */
-  readonly #commands: ProgramCommand[] = []
   #readBytes = 0
   #pendingReads = 0
   #hasEnded = false
@@ -117,15 +115,17 @@ export class TransactionRun {
     const changes: TransactionChange[] = []
     const writtenKeys: Uint8Array[] = []
     const checks: ProgramCommand[] = []
+    let commands: ProgramCommand[] = []
     for (const used of this.#used.values()) {
       const stored = used.read?.stored ?? null
       const change = changeOf(used.key, stored, used.write)
       changes.push(change)
       if (change.op !== 'check' || used.commands !== null) writtenKeys.push(used.key)
       if (stored?.liveFields !== undefined) checks.push(fieldsCheckCommand(used.key, stored.liveFields))
+      // The commands of a collection stay together, because the leader adds only neighbours in one pass.
+      if (used.commands !== null) commands = commands.concat(used.commands)
     }
-    if (writtenKeys.length === 0) return null
-    return { changes: inWireOrder(changes), writtenKeys, checks, commands: this.#commands }
+    return writtenKeys.length === 0 ? null : { changes: inWireOrder(changes), writtenKeys, checks, commands }
   }
 
   /** A key that was not read cannot make the commit fail, so it needs no turn. */
@@ -187,7 +187,7 @@ export class TransactionRun {
     const used = this.#use(this.#admitted(target.cache, target.key).bytes)
     if (kind === 'pop')
       throw argumentInvalid('a transaction cannot shift or pop', 'read with range, and then trim')
-    if (kind !== 'read') return void (used.commands ??= this.#commands).push(...commands) as never
+    if (kind !== 'read') return void (used.commands ??= []).push(...commands) as never
     const read = async (): Promise<Result> => {
       if (used.write !== null || used.commands !== null || used.waiting.length > 0) throw readAfterChange()
       used.read ??= this.#reads.use(used.name, used.key)

@@ -17,7 +17,9 @@ export function transactionModel(call: Call, around: Surroundings, carryOut: Car
   // A `set` after a `touch` must find out whether the key had an entry. No other change without a read conflicts with anybody.
   const touchedKeys = made.filter(({ op }) => op === 'touch').map(({ key }) => key)
   const mayConflict = around.hasRival([...readKeys, ...touchedKeys])
-  const deferred = made.filter(isDeferred)
+  // The commit changes one collection after the other, which decides the error if several changes fail.
+  const firstUseOf = ({ key }: TransactionCall): number => made.findIndex((one) => one.key === key)
+  const deferred = made.filter(isDeferred).toSorted((one, other) => firstUseOf(one) - firstUseOf(other))
   const run = (count: number = made.length): unknown[] =>
     made
       .slice(0, count)

@@ -161,18 +161,6 @@ test('if one change fails, nothing is written', async () => {
   expect([await cache.has('{t}first'), await line.size()]).toEqual([false, 0])
 })
 
-test('if several changes fail, the error is that of the first', async () => {
-  const cache = await open()
-  const [words, plain] = [cache.hash('{t}words'), cache.list('{t}plain')]
-  await words.set('field', 'text')
-  const call = cache.transaction((tx) => {
-    tx.set('{t}plain', 1)
-    tx.on(words).incr('field')
-    tx.on(plain).push(1)
-  })
-  await expect(call).rejects.toMatchObject(refused('NOT_A_NUMBER'))
-})
-
 test('a made-up head of an expired hash fails its commit, and the node goes on', async () => {
   const { cache, line } = await start()
   await cache.hash('{t}user').set('code', 1)

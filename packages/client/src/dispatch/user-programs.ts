@@ -87,6 +87,7 @@ export class UserPrograms {
     if ('failure' in end)
       return this.#observers.notify(options, failedEvent(op, key, end.failure.code, end.outcome, attempts))
     const reply = call?.replies.find((one) => one instanceof ErrorReply)
+    // The event describes the request, so it also shows the error of a read that a transaction has made ahead of its function.
     // A commit whose condition fails is `ok`, as it is without collections.
     if (reply !== undefined && reply.text !== conflictReply.text) {
       const { code, outcome } = errorOfReply(reply)

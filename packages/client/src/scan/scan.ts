@@ -72,7 +72,7 @@ export async function* scanEntries<Item>({
     const { slot, after } = progress.position
     // An empty range sends its first request too, so that it fails like any scan, for example after `close`.
     if (!isFirst && isPastEnd(after)) return null
-    const limit = Math.min(wanted + omittedSoFar, limits.scanEntries)
+    const limit = isPastEnd(after) ? 1 : Math.min(wanted + omittedSoFar, limits.scanEntries)
     const sectionFor = (group: number): ScanSection => {
       return { group, slots: progress.of(group, topology), after, prefix, limit }
     }
